@@ -46,7 +46,7 @@ export type JobDocument = {
     /** Never retry after these exit codes */
     readonly not_on_exit?: ReadonlyArray<number>;
   };
-  /** What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node */
+  /** What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node. Without a sandbox, only an explicit `rerun` repeats the job (`nl help retries`) */
   readonly on_lost?: "rerun" | "fail" | "wait";
   /** How long the task keeps running without contact with a leader; 15s if not set */
   readonly lost_after?: string | 0;
@@ -88,11 +88,11 @@ export type JobDocument = {
   readonly volumes?: ReadonlyArray<string>;
   /** `NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable */
   readonly secrets?: ReadonlyArray<string>;
-  /** Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`) */
+  /** Keep what the job puts into `$NL_OUTPUTS`: with `required`, the job fails if it leaves no data there; `optional` allows that (`nl help inputs`) */
   readonly outputs?: "" | "required" | "optional";
   /** Glob patterns of files to keep from a sandbox. With `here`, use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs` */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help results`). With `here`, a file needs `outputs` */
   readonly result?: string | {
     readonly from: "stdout";
     readonly format?: "json" | "text" | "lines";
@@ -268,7 +268,7 @@ export type JobWithAttempts = {
   readonly rerunOf?: string;
   /** The latest run of this job, if that is another job */
   readonly newerRun?: string;
-  /** For one job whose step is out of date */
+  /** Set if the job's step is out of date; not in lists */
   readonly outOfDate?: {
     /** The dependencies that have run again, or are out of date themselves */
     readonly becauseOf: ReadonlyArray<string>;
@@ -295,14 +295,14 @@ export type JobWithAttempts = {
       readonly command: string;
     };
   };
-  /** For one job, and in the list of what needs attention, while its flow has failed */
+  /** Set while the job's flow has failed; in lists, only in that of /v1/attention */
   readonly failedRun?: {
     /** The newest flow of the run */
     readonly flowId: string;
     /** Such as: step load has not run */
     readonly reason: string;
   };
-  /** Of a scheduled job, in an overview, and in events with latestRuns */
+  /** The schedule or flow of the job; set for a scheduled job, in an overview, and in events with latestRuns */
   readonly origin?: {
     /** The flow that the job's run began with, if any */
     readonly flowId: string;
@@ -313,9 +313,9 @@ export type JobWithAttempts = {
   };
   /** The schedule that started the job or its original */
   readonly schedule?: string;
-  /** In a list for a past time */
+  /** In a list for a past time, the state that the job had then */
   readonly stateThen?: "pending" | "running";
-  /** Empty if it was pending, or is an array */
+  /** The node that it ran on then; empty if it was pending, or is an array */
   readonly nodeThen?: string;
   /** Why the run of a schedule started, such as time, manual or backfill */
   readonly runCause?: string;
@@ -405,7 +405,7 @@ export type Artifact = {
   readonly element?: number;
 };
 
-/** RFC 9457 */
+/** An error, in the format of RFC 9457 */
 export type Problem = {
   readonly type: string;
   readonly title: string;
@@ -473,7 +473,7 @@ export type StepDocument = {
     /** Never retry after these exit codes */
     readonly not_on_exit?: ReadonlyArray<number | Placeholder>;
   };
-  /** What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node */
+  /** What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node. Without a sandbox, only an explicit `rerun` repeats the job (`nl help retries`) */
   readonly on_lost?: "rerun" | "fail" | "wait" | Placeholder;
   /** How long the task keeps running without contact with a leader; 15s if not set */
   readonly lost_after?: string | 0 | Placeholder;
@@ -515,11 +515,11 @@ export type StepDocument = {
   readonly volumes?: ReadonlyArray<string>;
   /** `NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable */
   readonly secrets?: ReadonlyArray<string>;
-  /** Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`) */
+  /** Keep what the job puts into `$NL_OUTPUTS`: with `required`, the job fails if it leaves no data there; `optional` allows that (`nl help inputs`) */
   readonly outputs?: "" | "required" | "optional" | Placeholder;
   /** Glob patterns of files to keep from a sandbox. With `here`, use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs` */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help results`). With `here`, a file needs `outputs` */
   readonly result?: string | {
     readonly from: "stdout" | Placeholder;
     readonly format?: "json" | "text" | "lines" | Placeholder;
@@ -790,7 +790,7 @@ export type JobDefinition = {
     /** Never retry after these exit codes */
     readonly not_on_exit?: ReadonlyArray<number>;
   };
-  /** What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node */
+  /** What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node. Without a sandbox, only an explicit `rerun` repeats the job (`nl help retries`) */
   readonly on_lost?: "rerun" | "fail" | "wait";
   /** How long the task keeps running without contact with a leader; 15s if not set */
   readonly lost_after?: string | 0;
@@ -832,11 +832,11 @@ export type JobDefinition = {
   readonly volumes?: ReadonlyArray<string>;
   /** `NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable */
   readonly secrets?: ReadonlyArray<string>;
-  /** Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`) */
+  /** Keep what the job puts into `$NL_OUTPUTS`: with `required`, the job fails if it leaves no data there; `optional` allows that (`nl help inputs`) */
   readonly outputs?: "" | "required" | "optional";
   /** Glob patterns of files to keep from a sandbox. With `here`, use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs` */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help results`). With `here`, a file needs `outputs` */
   readonly result?: string | {
     readonly from: "stdout";
     readonly format?: "json" | "text" | "lines";
@@ -966,7 +966,7 @@ export type Attempt = {
   readonly files?: {
     readonly patterns: ReadonlyArray<{
       readonly pattern: string;
-      /** The written files, and the leftovers that were passed on */
+      /** The files that were stored */
       readonly storedCount: number;
       readonly storedBytes: number;
       readonly writtenCount: number;
@@ -982,7 +982,7 @@ export type Attempt = {
       readonly linkCount: number;
     }>;
     readonly notWritten: ReadonlyArray<{
-      /** Stored: resumed. Left out: unchanged, link, omitted (leftovers), earlier (of another run), touched (possibly rewritten) */
+      /** Why the files were left out: unchanged or link. Attempts of earlier releases can also have omitted, earlier, touched, or resumed for files that were stored */
       readonly kind: string;
       readonly count: number;
       /** The first few, if the caller may list the job's files */
@@ -1094,7 +1094,7 @@ export type Job = {
   readonly rerunOf?: string;
   /** The latest run of this job, if that is another job */
   readonly newerRun?: string;
-  /** For one job whose step is out of date */
+  /** Set if the job's step is out of date; not in lists */
   readonly outOfDate?: {
     /** The dependencies that have run again, or are out of date themselves */
     readonly becauseOf: ReadonlyArray<string>;
@@ -1121,14 +1121,14 @@ export type Job = {
       readonly command: string;
     };
   };
-  /** For one job, and in the list of what needs attention, while its flow has failed */
+  /** Set while the job's flow has failed; in lists, only in that of /v1/attention */
   readonly failedRun?: {
     /** The newest flow of the run */
     readonly flowId: string;
     /** Such as: step load has not run */
     readonly reason: string;
   };
-  /** Of a scheduled job, in an overview, and in events with latestRuns */
+  /** The schedule or flow of the job; set for a scheduled job, in an overview, and in events with latestRuns */
   readonly origin?: {
     /** The flow that the job's run began with, if any */
     readonly flowId: string;
@@ -1139,9 +1139,9 @@ export type Job = {
   };
   /** The schedule that started the job or its original */
   readonly schedule?: string;
-  /** In a list for a past time */
+  /** In a list for a past time, the state that the job had then */
   readonly stateThen?: "pending" | "running";
-  /** Empty if it was pending, or is an array */
+  /** The node that it ran on then; empty if it was pending, or is an array */
   readonly nodeThen?: string;
   /** Why the run of a schedule started, such as time, manual or backfill */
   readonly runCause?: string;

@@ -201,7 +201,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
@@ -262,7 +262,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
@@ -299,7 +299,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
@@ -418,7 +418,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
@@ -531,7 +531,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
@@ -696,7 +696,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
@@ -747,7 +747,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
@@ -853,7 +853,7 @@ paths:
         - name: cursor
           in: query
           required: false
-          description: "Empty for the first page of 2,000 flows, and then the nextCursor of the previous page"
+          description: "nextCursor of the previous page; a page has 2,000 flows"
           schema:
             type: string
       responses:
@@ -874,7 +874,7 @@ paths:
       operationId: getFlow
       tags:
         - flows
-      summary: "Get a flow and its jobs, by id or name"
+      summary: "Get a flow and its jobs, by its id or name, or by the name of its schedule"
       parameters:
         - name: id
           in: path
@@ -884,7 +884,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
       responses:
@@ -915,7 +915,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
       responses:
@@ -947,7 +947,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: Idempotency-Key
@@ -1049,7 +1049,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
@@ -1954,7 +1954,7 @@ paths:
         - name: byLabel
           in: query
           required: false
-          description: group by this label instead of by user
+          description: group by the labels of the jobs instead of by user
           schema:
             type: boolean
       responses:
@@ -2530,7 +2530,7 @@ paths:
             application/octet-stream:
               schema:
                 type: string
-                description: verify it with nl snapshot inspect
+                description: the snapshot; verify it with nl snapshot inspect
                 format: binary
         default:
           description: error
@@ -2548,13 +2548,13 @@ paths:
         - name: jobs
           in: query
           required: false
-          description: 0 to omit them
+          description: send the jobs; 0 to omit them
           schema:
             type: boolean
         - name: nodes
           in: query
           required: false
-          description: 0 to omit them
+          description: send the nodes; 0 to omit them
           schema:
             type: boolean
         - name: status
@@ -2600,7 +2600,7 @@ paths:
         - name: latestRuns
           in: query
           required: false
-          description: "set newerRun; with array, include reruns, whose elements replace earlier ones"
+          description: "set newerRun in each job; with array, also send the elements of its reruns"
           schema:
             type: boolean
         - name: since
@@ -2789,7 +2789,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          description: "if {id} is a schedule: its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
@@ -3172,7 +3172,7 @@ paths:
         - name: known
           in: query
           required: false
-          description: a version for which no zones are returned
+          description: "the version that the caller has; if it is current, zones is empty"
           schema:
             default: ""
             type: string
@@ -3491,7 +3491,7 @@ components:
         - code
         - hint
       additionalProperties: {}
-      description: RFC 9457
+      description: "An error, in the format of RFC 9457"
     JobDocument:
       type: object
       properties:
@@ -3617,7 +3617,7 @@ components:
                     type: number
               additionalProperties: false
         on_lost:
-          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node. Without a sandbox, only an explicit `rerun` repeats the job (`nl help retries`)"
           type: string
           enum:
             - rerun
@@ -3730,7 +3730,7 @@ components:
           items:
             type: string
         outputs:
-          description: "Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`)"
+          description: "Keep what the job puts into `$NL_OUTPUTS`: with `required`, the job fails if it leaves no data there; `optional` allows that (`nl help inputs`)"
           type: string
           enum:
             - ""
@@ -3742,7 +3742,7 @@ components:
           items:
             type: string
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs`"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help results`). With `here`, a file needs `outputs`"
           anyOf:
             - type: string
             - type: object
@@ -4204,7 +4204,7 @@ components:
             - becauseOf
             - wasForced
           additionalProperties: {}
-          description: For one job whose step is out of date
+          description: "Set if the job's step is out of date; not in lists"
         runChanges:
           type: object
           properties:
@@ -4262,7 +4262,7 @@ components:
             - flowId
             - reason
           additionalProperties: {}
-          description: "For one job, and in the list of what needs attention, while its flow has failed"
+          description: "Set while the job's flow has failed; in lists, only in that of /v1/attention"
         origin:
           type: object
           properties:
@@ -4280,18 +4280,18 @@ components:
             - name
             - timezone
           additionalProperties: {}
-          description: "Of a scheduled job, in an overview, and in events with latestRuns"
+          description: "The schedule or flow of the job; set for a scheduled job, in an overview, and in events with latestRuns"
         schedule:
           type: string
           description: The schedule that started the job or its original
         stateThen:
-          description: In a list for a past time
+          description: "In a list for a past time, the state that the job had then"
           type: string
           enum:
             - pending
             - running
         nodeThen:
-          description: "Empty if it was pending, or is an array"
+          description: "The node that it ran on then; empty if it was pending, or is an array"
           type: string
         runCause:
           type: string
@@ -4937,7 +4937,7 @@ components:
                     type: number
               additionalProperties: {}
         on_lost:
-          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node. Without a sandbox, only an explicit `rerun` repeats the job (`nl help retries`)"
           type: string
           enum:
             - rerun
@@ -5050,7 +5050,7 @@ components:
           items:
             type: string
         outputs:
-          description: "Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`)"
+          description: "Keep what the job puts into `$NL_OUTPUTS`: with `required`, the job fails if it leaves no data there; `optional` allows that (`nl help inputs`)"
           type: string
           enum:
             - ""
@@ -5062,7 +5062,7 @@ components:
           items:
             type: string
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs`"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help results`). With `here`, a file needs `outputs`"
           anyOf:
             - type: string
             - type: object
@@ -5507,7 +5507,7 @@ components:
             - becauseOf
             - wasForced
           additionalProperties: {}
-          description: For one job whose step is out of date
+          description: "Set if the job's step is out of date; not in lists"
         runChanges:
           type: object
           properties:
@@ -5565,7 +5565,7 @@ components:
             - flowId
             - reason
           additionalProperties: {}
-          description: "For one job, and in the list of what needs attention, while its flow has failed"
+          description: "Set while the job's flow has failed; in lists, only in that of /v1/attention"
         origin:
           type: object
           properties:
@@ -5583,18 +5583,18 @@ components:
             - name
             - timezone
           additionalProperties: {}
-          description: "Of a scheduled job, in an overview, and in events with latestRuns"
+          description: "The schedule or flow of the job; set for a scheduled job, in an overview, and in events with latestRuns"
         schedule:
           type: string
           description: The schedule that started the job or its original
         stateThen:
-          description: In a list for a past time
+          description: "In a list for a past time, the state that the job had then"
           type: string
           enum:
             - pending
             - running
         nodeThen:
-          description: "Empty if it was pending, or is an array"
+          description: "The node that it ran on then; empty if it was pending, or is an array"
           type: string
         runCause:
           type: string
@@ -5881,7 +5881,7 @@ components:
                     type: string
                   storedCount:
                     type: number
-                    description: "The written files, and the leftovers that were passed on"
+                    description: The files that were stored
                   storedBytes:
                     type: number
                   writtenCount:
@@ -5925,7 +5925,7 @@ components:
                 properties:
                   kind:
                     type: string
-                    description: "Stored: resumed. Left out: unchanged, link, omitted (leftovers), earlier (of another run), touched (possibly rewritten)"
+                    description: "Why the files were left out: unchanged or link. Attempts of earlier releases can also have omitted, earlier, touched, or resumed for files that were stored"
                   count:
                     type: number
                   names:
@@ -6576,7 +6576,7 @@ components:
                       - $ref: "#/components/schemas/Placeholder"
               additionalProperties: false
         on_lost:
-          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node. Without a sandbox, only an explicit `rerun` repeats the job (`nl help retries`)"
           anyOf:
             - type: string
               enum:
@@ -6705,7 +6705,7 @@ components:
           items:
             type: string
         outputs:
-          description: "Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`)"
+          description: "Keep what the job puts into `$NL_OUTPUTS`: with `required`, the job fails if it leaves no data there; `optional` allows that (`nl help inputs`)"
           anyOf:
             - type: string
               enum:
@@ -6719,7 +6719,7 @@ components:
           items:
             type: string
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs`"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help results`). With `here`, a file needs `outputs`"
           anyOf:
             - type: string
             - type: object
@@ -8481,7 +8481,7 @@ components:
               description: "Numbers that JSON spells differently, by their path"
             digest:
               type: string
-              description: "Detects edits of `jobs`"
+              description: "A hash of the rendered `jobs`, to detect an edit of them"
           required:
             - fields
             - templates
@@ -8544,7 +8544,7 @@ components:
                 description: The last end of its jobs
               idleMillis:
                 type: number
-                description: The part of that time that passed until a rerun
+                description: The time between its start and its end in which it waited to be rerun
               state:
                 type: string
                 description: "If it started: running, completed, failed, cancelled or unknown"
@@ -8983,7 +8983,7 @@ components:
               description: "Numbers that JSON spells differently, by their path"
             digest:
               type: string
-              description: "Detects edits of `jobs`"
+              description: "A hash of the rendered `jobs`, to detect an edit of them"
           required:
             - fields
             - templates
@@ -9046,7 +9046,7 @@ components:
                 description: The last end of its jobs
               idleMillis:
                 type: number
-                description: The part of that time that passed until a rerun
+                description: The time between its start and its end in which it waited to be rerun
               state:
                 type: string
                 description: "If it started: running, completed, failed, cancelled or unknown"
@@ -9349,7 +9349,7 @@ components:
                     type: number
               additionalProperties: false
         on_lost:
-          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node. Without a sandbox, only an explicit `rerun` repeats the job (`nl help retries`)"
           type: string
           enum:
             - rerun
@@ -9462,7 +9462,7 @@ components:
           items:
             type: string
         outputs:
-          description: "Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`)"
+          description: "Keep what the job puts into `$NL_OUTPUTS`: with `required`, the job fails if it leaves no data there; `optional` allows that (`nl help inputs`)"
           type: string
           enum:
             - ""
@@ -9474,7 +9474,7 @@ components:
           items:
             type: string
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs`"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help results`). With `here`, a file needs `outputs`"
           anyOf:
             - type: string
             - type: object
@@ -9846,7 +9846,7 @@ components:
           description: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`"
           type: string
         timezone:
-          description: "Time zone of `cron` and `at`, such as Europe/Paris"
+          description: "Time zone of `cron` and `at`, such as Europe/Paris (`nl help time-zones`)"
           type: string
         needs:
           description: "Schedules, yours or those with the same `team`, whose latest runs must succeed first; without `cron`, the first sets the times"
@@ -9919,7 +9919,7 @@ components:
               minimum: 1
               maximum: 10000
         team:
-          description: "Team whose members can read, rerun, backfill and pause it; it still runs as you (`nl help teams`)"
+          description: "Team whose members can read, run, repair and pause it, and change its times; it still runs as you (`nl help teams`)"
           type: string
         alert:
           description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day; `done_from` sets when its window opens) and `failing` (`true` reports repeated failures once; a number, after that many in a row). `remind` repeats active alerts at this interval"
@@ -10022,7 +10022,7 @@ components:
               - times
               - message
             additionalProperties: {}
-          description: "the runs that are dropped, owed, released, held or left running"
+          description: "what the change does to runs, such as dropping or releasing them (nl help schedule-edits)"
       required:
         - change
         - fields
@@ -10065,7 +10065,7 @@ components:
               - times
               - message
             additionalProperties: {}
-          description: "the runs that are dropped, owed, released, held or left running"
+          description: "what the change does to runs, such as dropping or releasing them (nl help schedule-edits)"
       required:
         - index
       additionalProperties: {}
@@ -10097,7 +10097,7 @@ components:
               - times
               - message
             additionalProperties: {}
-          description: "the runs that are dropped, owed, released, held or left running"
+          description: "what the change does to runs, such as dropping or releasing them (nl help schedule-edits)"
       required:
         - index
       additionalProperties: {}
@@ -10201,12 +10201,12 @@ components:
               - times
               - message
             additionalProperties: {}
-          description: "the runs that are dropped, owed, released, held or left running"
+          description: "what the change does to runs, such as dropping or releasing them (nl help schedule-edits)"
         notes:
           type: array
           items:
             type: string
-          description: "what else the range does not show, one sentence each"
+          description: "remarks on the backfill that effects does not cover, one sentence each"
         times:
           type: array
           items:
@@ -10377,17 +10377,17 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/JobHistory"
-          description: Without a name
+          description: "Without a name: the slowest jobs"
         mostFailing:
           type: array
           items:
             $ref: "#/components/schemas/JobHistory"
-          description: Without a name
+          description: "Without a name: the jobs that fail most"
         flaky:
           type: array
           items:
             $ref: "#/components/schemas/JobHistory"
-          description: Without a name
+          description: "Without a name: the flaky jobs"
         runs:
           type: number
         names:
@@ -10848,7 +10848,7 @@ components:
                 type: number
               repaired:
                 type: number
-                description: The part of failed whose rerun has completed
+                description: How many of the failed jobs have a rerun that has completed
               cancelled:
                 type: number
               running:
@@ -11777,7 +11777,7 @@ components:
                       - $ref: "#/components/schemas/Placeholder"
               additionalProperties: false
         on_lost:
-          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node. Without a sandbox, only an explicit `rerun` repeats the job (`nl help retries`)"
           anyOf:
             - type: string
               enum:
@@ -11906,7 +11906,7 @@ components:
           items:
             type: string
         outputs:
-          description: "Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`)"
+          description: "Keep what the job puts into `$NL_OUTPUTS`: with `required`, the job fails if it leaves no data there; `optional` allows that (`nl help inputs`)"
           anyOf:
             - type: string
               enum:
@@ -11920,7 +11920,7 @@ components:
           items:
             type: string
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs`"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help results`). With `here`, a file needs `outputs`"
           anyOf:
             - type: string
             - type: object
@@ -12435,7 +12435,7 @@ components:
       properties:
         requestPem:
           type: string
-          description: "PKCS #10"
+          description: "a certificate request (PKCS #10)"
       required:
         - requestPem
       additionalProperties: false
@@ -13197,7 +13197,7 @@ components:
                 type: array
                 items:
                   type: number
-                description: Unix milliseconds around each of the offsets
+                description: "the times at which each offset begins and ends, in Unix milliseconds"
               offsets:
                 type: array
                 items:
@@ -13220,7 +13220,7 @@ components:
           description: the token in the link
         requestPem:
           default: ""
-          description: "PKCS #10; without it, the response sets a session cookie"
+          description: "a certificate request (PKCS #10); without it, the response sets a session cookie"
           type: string
       required:
         - token
@@ -13468,7 +13468,7 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Job"
-          description: Other failures of the last day that no later run has ended
+          description: One job for each other failed run that has not been repaired
         jobsTotal:
           type: number
         index:
@@ -13486,7 +13486,7 @@ components:
       properties:
         requestPem:
           type: string
-          description: "PKCS #10"
+          description: "a certificate request (PKCS #10)"
       required:
         - requestPem
       additionalProperties: false
@@ -13535,16 +13535,16 @@ components:
             - schedule
         id:
           type: string
-          description: "of the job, or of the run's newest flow; empty while a run waits"
+          description: "the id of the job, or of the run's newest flow; empty while a run waits"
         state:
           type: string
-          description: completed only if the latest attempt at all of it has completed
+          description: "the state of the job or run, with its reruns counted"
         hasFlow:
           type: boolean
-          description: id is that of a flow
+          description: true if id is the id of a flow
         hasFailedRun:
           type: boolean
-          description: "for a job: the latest attempt at its run has failed"
+          description: "for a job: its run has failed, and has not been repaired"
         run:
           anyOf:
             - type: object
@@ -13602,7 +13602,7 @@ components:
                 - index
               additionalProperties: {}
             - type: "null"
-          description: null for a job
+          description: the run with its steps; null for a job
         jobs:
           type: array
           items:
@@ -13641,13 +13641,13 @@ components:
                 description: the job to rerun
               keepsElements:
                 type: boolean
-                description: that rerun needs onlyFailed
+                description: "rerun it with onlyFailed, to keep its completed elements"
               flowId:
                 type: string
                 description: "for a step: the newest flow of its run"
               continuesRun:
                 type: boolean
-                description: "prefer to rerun that flow, with onlyFailed"
+                description: rerunning that flow with onlyFailed would continue its run
               unfinishedRerunId:
                 description: "its latest rerun, which has not finished"
                 type: string

@@ -33,7 +33,7 @@ const FILES = recordOf<Files>()({
   patterns: listOf(
     recordOf<Files["patterns"][number]>()({
       pattern: text,
-      storedCount: number.describe("The written files, and the leftovers that were passed on"),
+      storedCount: number.describe("The files that were stored"),
       storedBytes: number,
       writtenCount: number,
       writtenBytes: number,
@@ -49,7 +49,7 @@ const FILES = recordOf<Files>()({
   notWritten: listOf(
     recordOf<Files["notWritten"][number]>()({
       kind: text.describe(
-        "Stored: resumed. Left out: unchanged, link, omitted (leftovers), earlier (of another run), touched (possibly rewritten)",
+        "Why the files were left out: unchanged or link. Attempts of earlier releases can also have omitted, earlier, touched, or resumed for files that were stored",
       ),
       count: number,
       names: texts.describe("The first few, if the caller may list the job's files"),

@@ -25,7 +25,9 @@ export const FIRING = recordOf<ScheduleFiring, "emptyRuns" | "emptySince">()({
   flow: text.from("flowId").describe("The run's newest flow").optional(),
   startedAt: time.describe("The first start of its jobs").optional(),
   finishedAt: time.describe("The last end of its jobs").optional(),
-  idleMillis: number.describe("The part of that time that passed until a rerun").omitZero(),
+  idleMillis: number
+    .describe("The time between its start and its end in which it waited to be rerun")
+    .omitZero(),
   state: text
     .describe("If it started: running, completed, failed, cancelled or unknown")
     .omitZero(),

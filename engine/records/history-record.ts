@@ -63,9 +63,9 @@ export const HISTORY = recordOf<GetHistoryResponse>()(
   {
     flows: HISTORIES.describe("With a name: the flows that match"),
     jobs: HISTORIES.describe("With a name: the jobs that match"),
-    slowest: HISTORIES.describe("Without a name"),
-    mostFailing: HISTORIES.describe("Without a name"),
-    flaky: HISTORIES.describe("Without a name"),
+    slowest: HISTORIES.describe("Without a name: the slowest jobs"),
+    mostFailing: HISTORIES.describe("Without a name: the jobs that fail most"),
+    flaky: HISTORIES.describe("Without a name: the flaky jobs"),
     runs: number,
     names: number,
     omittedRuns: number.describe("Runs beyond the 10,000 most recently used names"),

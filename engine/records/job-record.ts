@@ -109,7 +109,7 @@ const JOB_FIELDS = {
   flow: text.describe("The flow that the job belongs to").omitZero(),
   rerunOf: text.describe("The job that this job reruns").omitZero(),
   newerRun: text.describe("The latest run of this job, if that is another job").optional(),
-  outOfDate: OUT_OF_DATE.describe("For one job whose step is out of date")
+  outOfDate: OUT_OF_DATE.describe("Set if the job's step is out of date; not in lists")
     .optional()
     .computed(({ standing }: Job) => standing?.outOfDate),
   runChanges: RUN_CHANGES.optional().computed(({ standing }: Job) => standing?.runChanges),
@@ -117,14 +117,18 @@ const JOB_FIELDS = {
     flowId: text.describe("The newest flow of the run"),
     reason: text.describe("Such as: step load has not run"),
   })
-    .describe("For one job, and in the list of what needs attention, while its flow has failed")
+    .describe("Set while the job's flow has failed; in lists, only in that of /v1/attention")
     .optional(),
   origin: ORIGIN.describe(
-    "Of a scheduled job, in an overview, and in events with latestRuns",
+    "The schedule or flow of the job; set for a scheduled job, in an overview, and in events with latestRuns",
   ).optional(),
   schedule: text.describe("The schedule that started the job or its original").optional(),
-  stateThen: choiceOf(["pending", "running"]).optional().describe("In a list for a past time"),
-  nodeThen: text.optional().describe("Empty if it was pending, or is an array"),
+  stateThen: choiceOf(["pending", "running"])
+    .optional()
+    .describe("In a list for a past time, the state that the job had then"),
+  nodeThen: text
+    .optional()
+    .describe("The node that it ran on then; empty if it was pending, or is an array"),
   runCause: RUN_CAUSE,
   scheduledAt: time.describe("The time that the scheduled run stands for").optional(),
   array: text.describe("The array that the job is an element of").omitZero(),

@@ -24,7 +24,9 @@ const BUCKET = recordOf<JobBucket>()({
   submitted: number,
   completed: number,
   failed: number,
-  repaired: number.describe("The part of failed whose rerun has completed").optional(),
+  repaired: number
+    .describe("How many of the failed jobs have a rerun that has completed")
+    .optional(),
   cancelled: number,
   running: number.describe("The average over the interval"),
   waiting: number.describe("The average over the interval"),
@@ -68,7 +70,7 @@ export const ATTENTION = recordOf<GetAttentionResponse>()(
     ),
     schedulesTotal: number.describe("Failed or alerting schedules"),
     pausedTotal: number.describe("Other schedules that are paused"),
-    jobs: listOf(JOB).describe("Other failures of the last day that no later run has ended"),
+    jobs: listOf(JOB).describe("One job for each other failed run that has not been repaired"),
     jobsTotal: number,
     index: number,
   },

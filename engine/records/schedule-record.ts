@@ -73,7 +73,7 @@ export const STORED_SOURCE = recordOf<Source>()(SOURCE_FIELDS);
 
 const SOURCE = recordOf<Source & { readonly digest: string }>()({
   ...SOURCE_FIELDS,
-  digest: text.describe("Detects edits of `jobs`"),
+  digest: text.describe("A hash of the rendered `jobs`, to detect an edit of them"),
 });
 
 /** `overlap` is any text, because a newer server may send a value that this version lacks. */

@@ -11,7 +11,7 @@ const body = z.strictObject({
   requestPem: z
     .string()
     .default("")
-    .describe("PKCS #10; without it, the response sets a session cookie"),
+    .describe("a certificate request (PKCS #10); without it, the response sets a session cookie"),
 });
 
 /** Only a POST uses an invitation, so fetching its link does not. */

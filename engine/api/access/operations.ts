@@ -26,7 +26,7 @@ const role = z.enum(["", ...ROLES]);
 const members = z.array(z.string());
 
 const LOGIN = {
-  body: z.strictObject({ requestPem: z.string().describe("PKCS #10") }),
+  body: z.strictObject({ requestPem: z.string().describe("a certificate request (PKCS #10)") }),
   response: z.looseObject({
     certificatePem: z.string(),
     caPem: z.string(),

@@ -47,7 +47,10 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
     route: "GET /v1/time-zones",
     summary: "Get the time zone rules that this server uses for schedules",
     query: z.strictObject({
-      known: z.string().default("").describe("a version for which no zones are returned"),
+      known: z
+        .string()
+        .default("")
+        .describe("the version that the caller has; if it is current, zones is empty"),
     }),
     request: ({ query }) => ({ knownVersion: query.known }),
     response: z.looseObject({
@@ -55,7 +58,9 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
       zones: z.array(
         z.looseObject({
           names: z.array(z.string()),
-          bounds: z.array(z.number()).describe("Unix milliseconds around each of the offsets"),
+          bounds: z
+            .array(z.number())
+            .describe("the times at which each offset begins and ends, in Unix milliseconds"),
           offsets: z.array(z.number()).describe("milliseconds ahead of UTC"),
         }),
       ),

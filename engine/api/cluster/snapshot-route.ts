@@ -17,7 +17,9 @@ export const snapshotRoute: RouteDeclaration = {
   route: "GET /v1/snapshot",
   summary: "Download a snapshot of the cluster state, for nl snapshot restore",
   response: {
-    "application/octet-stream": z.string().describe("verify it with nl snapshot inspect"),
+    "application/octet-stream": z
+      .string()
+      .describe("the snapshot; verify it with nl snapshot inspect"),
   },
   query,
   handle: withQuery(query, async (call, request) => {

@@ -25,9 +25,7 @@ export const FLOW_OPERATIONS: readonly Operation[] = [
       cursor: z
         .string()
         .optional()
-        .describe(
-          "Empty for the first page of 2,000 flows, and then the nextCursor of the previous page",
-        ),
+        .describe("nextCursor of the previous page; a page has 2,000 flows"),
     }),
     request: ({ query }) => ({ ...query, stale: false }),
     response: z.looseObject({ flows: z.array(schemaOf(FLOW)), nextCursor: z.string().optional() }),
@@ -37,7 +35,7 @@ export const FLOW_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     routes: [cancelRoute],
     route: "GET /v1/flows/{id}",
-    summary: "Get a flow and its jobs, by id or name",
+    summary: "Get a flow and its jobs, by its id or name, or by the name of its schedule",
     request: ({ id }) => ({ flow: id, stale: false }),
     response: schemaOf(FLOW_WITH_STEPS),
     toJson: flowDetail,

@@ -41,7 +41,7 @@ const problem = z
     hint: z.string().describe("how to resolve it"),
     retryAfterMillis: z.number().optional(),
   })
-  .describe("RFC 9457");
+  .describe("An error, in the format of RFC 9457");
 
 function operationOf(route: Route, named: Schemas): object {
   const { operationId, summary, path, body, response } = route;

@@ -44,7 +44,7 @@ export const QUOTA_OPERATIONS: readonly Operation[] = [
     summary: "Get resource usage by day",
     query: z.strictObject({
       since: since.optional().describe("start from the day that contains this time"),
-      byLabel: flag.default(false).describe("group by this label instead of by user"),
+      byLabel: flag.default(false).describe("group by the labels of the jobs instead of by user"),
     }),
     request: ({ query }) => ({ since: query.since ?? 0, byLabel: query.byLabel }),
     response: z.looseObject({ days: z.array(usage) }),

@@ -25,11 +25,13 @@ const QUERY = z.strictObject({
 
 const selection = z.looseObject({
   kind: z.enum(["job", "flow", "schedule"]),
-  id: z.string().describe("of the job, or of the run's newest flow; empty while a run waits"),
-  state: z.string().describe("completed only if the latest attempt at all of it has completed"),
-  hasFlow: z.boolean().describe("id is that of a flow"),
-  hasFailedRun: z.boolean().describe("for a job: the latest attempt at its run has failed"),
-  run: schemaOf(FLOW_WITH_STEPS).nullable().describe("null for a job"),
+  id: z
+    .string()
+    .describe("the id of the job, or of the run's newest flow; empty while a run waits"),
+  state: z.string().describe("the state of the job or run, with its reruns counted"),
+  hasFlow: z.boolean().describe("true if id is the id of a flow"),
+  hasFailedRun: z.boolean().describe("for a job: its run has failed, and has not been repaired"),
+  run: schemaOf(FLOW_WITH_STEPS).nullable().describe("the run with its steps; null for a job"),
   jobs: z.array(schemaOf(JOB)).describe("the job, or the latest job of each step, newest first"),
   nextCursor: z.string().describe("empty on the last page"),
 });
@@ -69,9 +71,9 @@ const actions = z.looseObject({
   id: z.string(),
   cancelIds: z.array(z.string()).describe("the unfinished jobs; empty if it has finished"),
   rerunId: z.string().describe("the job to rerun"),
-  keepsElements: z.boolean().describe("that rerun needs onlyFailed"),
+  keepsElements: z.boolean().describe("rerun it with onlyFailed, to keep its completed elements"),
   flowId: z.string().describe("for a step: the newest flow of its run"),
-  continuesRun: z.boolean().describe("prefer to rerun that flow, with onlyFailed"),
+  continuesRun: z.boolean().describe("rerunning that flow with onlyFailed would continue its run"),
   unfinishedRerunId: z.string().optional().describe("its latest rerun, which has not finished"),
   completedRerunId: z.string().optional().describe("the rerun that has repaired this job"),
 });

@@ -37,9 +37,7 @@ type Verb = {
 
 const date = z
   .string()
-  .describe(
-    "{id} is a schedule; use its run for this date or time, yesterday, last or last-success",
-  )
+  .describe("if {id} is a schedule: its run for this date or time, yesterday, last or last-success")
   .optional();
 const step = z.string().describe("the step, if {id} is a run that has several").optional();
 

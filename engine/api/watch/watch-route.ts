@@ -13,8 +13,8 @@ import type { WatchSession } from "./watch-hub.ts";
 const FINISHED_MAX = 10_000;
 
 const QUERY = z.strictObject({
-  jobs: flag.default(true).describe("0 to omit them"),
-  nodes: flag.default(true).describe("0 to omit them"),
+  jobs: flag.default(true).describe("send the jobs; 0 to omit them"),
+  nodes: flag.default(true).describe("send the nodes; 0 to omit them"),
   status: flag.default(true).describe("cluster status once per second; 0 to omit it"),
   events: flag.default(false).describe("also send each change as an event, in order"),
   job: z.string().default("").describe("only this job, with its attempts"),
@@ -25,7 +25,7 @@ const QUERY = z.strictObject({
   array: z.string().default("").describe("only the elements of this array"),
   latestRuns: flag
     .default(false)
-    .describe("set newerRun; with array, include reruns, whose elements replace earlier ones"),
+    .describe("set newerRun in each job; with array, also send the elements of its reruns"),
   since: z.string().default("").describe("resume after the event with this id"),
 });
 

@@ -71,7 +71,7 @@ export const SETTING_ROWS = {
     flags: {
       "https-cert": {
         valueHint: "FILE",
-        description: "Browser-trusted HTTPS certificate, with its chain (nl help rest-api)",
+        description: "Browser-trusted HTTPS certificate, with its chain (nl help dashboard)",
         helpOrder: 4,
       },
       "https-key": {

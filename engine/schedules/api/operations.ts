@@ -77,7 +77,9 @@ const runEffects = z
       message: z.string(),
     }),
   )
-  .describe("the runs that are dropped, owed, released, held or left running")
+  .describe(
+    "what the change does to runs, such as dropping or releasing them (nl help schedule-edits)",
+  )
   .optional();
 
 const put = z.looseObject({
@@ -236,7 +238,9 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
     request: ({ id, body, newId }) => ({ name: id, backfillId: newId, ...body }),
     response: backfillAnswer.extend({
       effects: runEffects,
-      notes: z.array(z.string()).describe("what else the range does not show, one sentence each"),
+      notes: z
+        .array(z.string())
+        .describe("remarks on the backfill that effects does not cover, one sentence each"),
       times: z.array(schemaOf(BACKFILL_TIME)),
     }),
     toJson: (response) => ({

@@ -89,7 +89,7 @@ export const SCHEDULE_FIELDS = {
     flag: "TIME",
   },
   timezone: {
-    description: "Time zone of `cron` and `at`, such as Europe/Paris",
+    description: "Time zone of `cron` and `at`, such as Europe/Paris (`nl help time-zones`)",
     flag: "ZONE",
   },
   needs: {
@@ -148,7 +148,7 @@ export const SCHEDULE_FIELDS = {
   },
   team: {
     description:
-      "Team whose members can read, rerun, backfill and pause it; it still runs as you (`nl help teams`)",
+      "Team whose members can read, run, repair and pause it, and change its times; it still runs as you (`nl help teams`)",
     flag: "TEAM",
     options: { team: { type: "text", default: undefined, level: 10 } },
     examples: ["data"],

@@ -170,7 +170,8 @@ export const ATTEMPT_FIELDS = {
     default: "rerun",
     changesWork: false,
     isConfidential: false,
-    description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node",
+    description:
+      "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node. Without a sandbox, only an explicit `rerun` repeats the job (`nl help retries`)",
     flag: {
       name: "on-lost",
       helpGroup: "failures",
