@@ -1,5 +1,5 @@
 import type { CommandDef } from "citty";
-import { GUIDE, REFERENCE } from "../help/topics.ts";
+import { GUIDE, SUBJECTS } from "../help/topics.ts";
 import { type Flag, GLOBAL_ARGS } from "./args.ts";
 import { commandSynonyms, isLeaf, type NlCommand, resolve } from "./command.ts";
 import { groupFlags } from "./flag-groups.ts";
@@ -155,7 +155,9 @@ async function manualLines(
     ...guide.flat(),
     "",
     "Reference",
-    ...wrap([...REFERENCE.keys()].join(" "), columns - 2).map((line) => `  ${line}`),
+    ...Object.entries(SUBJECTS).flatMap(([subject, pages]) =>
+      row(subject, pages.map(([name]) => name).join(" "), { left: NAME_COLUMNS, columns }),
+    ),
   ];
 }
 

@@ -1,16 +1,17 @@
-import { LIMIT_ROWS } from "../../engine/model/limits.ts";
+import { LIMIT_ROWS, type LimitName } from "../../engine/model/limits.ts";
 import { markdownTable } from "./markdown-table.ts";
 
 const HOUR_MILLIS = 3_600_000;
 
+/** Only the replay of an old log reaches these. */
+const FORMER: readonly string[] = ["flows", "recentFirings", "unstartedRuns"] satisfies LimitName[];
+
 export const limitTable = (): string =>
   markdownTable([
     ["What", "Limit", "At the limit"],
-    ...Object.entries(LIMIT_ROWS).map(([name, { counts, value, atLimit }]) => [
-      counts,
-      formatLimit(name, value),
-      atLimit,
-    ]),
+    ...Object.entries(LIMIT_ROWS)
+      .filter(([name]) => !FORMER.includes(name))
+      .map(([name, { counts, value, atLimit }]) => [counts, formatLimit(name, value), atLimit]),
   ]);
 
 function formatLimit(name: string, value: number): string {

@@ -12,12 +12,14 @@ test("no command hides a page", async () => {
   }
 });
 
-test("nl help lists the guide with its titles, and then the reference", () => {
+test("nl help lists the guide with its titles, and then the reference by subject", () => {
   const { stdout } = Bun.spawnSync([...program("help")]);
 
   const [, guide = "", reference = ""] = stdout.toString().split(/^(?:Reference|Guide, .*)\n/m);
 
-  expect(reference.trim().split(/\s+/)).toEqual([...REFERENCE.keys()]);
+  const names = reference.replace(/^ {2}\S.{17}/gm, "");
+  expect(names.trim().split(/\s+/)).toEqual([...REFERENCE.keys()]);
+  expect(reference).toMatch(/^ {2}Keep data +retention backups object-storage$/m);
   expect(guide.match(/(?<=^ +\d+ )\S+/gm)?.join()).toBe([...GUIDE.keys()].join());
   expect(guide).toMatch(/^ +7 pipelines +Build a pipeline$/m);
 });
