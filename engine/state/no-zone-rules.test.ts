@@ -14,5 +14,5 @@ const ZONE_READERS = /\b(?:zoneOffset|runtimeOffset|zoneRules|DateTimeFormat|toL
 
 test("applying the log cannot reach the time zone rules, which differ between servers", async () => {
   expect(ZONE_READERS.exec(await reachableCode("apply.ts"))?.[0]).toBeUndefined();
-  expect(await reachableCode("runs/recorded-time.ts")).toMatch(ZONE_READERS);
+  expect(await reachableCode("../schedules/state/runs/recorded-time.ts")).toMatch(ZONE_READERS);
 });
