@@ -1,6 +1,6 @@
 /** The entry point for the states of schedules and runs. Most commands load it, so it is small. */
 
-export { newerFilesText } from "./model/run-remarks.ts";
+export { newerFilesText } from "./model/run-outcome.ts";
 export {
   ANY_STATE,
   type CompletedRun,

@@ -1,5 +1,6 @@
-import { type OperationName, POLICIES } from "../operations.ts";
+import type { OperationName } from "../operations.ts";
 import { isSharedOperation } from "./shared-operations.ts";
+import { USER_GRANTS } from "./user-grants.ts";
 
 /** The user of a screen. */
 export type Viewer = {
@@ -26,8 +27,7 @@ export function mayOffer(
   if (viewer === null) return true;
   const isShared = owner !== undefined && isSharedWith(viewer, owner, schedule);
   if (isShared && isSharedOperation(operation, viewer.role)) return true;
-  const grants: Readonly<Record<string, string | undefined>> = POLICIES[operation].roles;
-  const access = grants[viewer.role];
+  const access = USER_GRANTS[operation]?.[viewer.role];
   if (access !== "own") return access === "all";
   return owner === undefined || owner.replace(/^user\//, "") === viewer.user;
 }

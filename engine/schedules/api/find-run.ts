@@ -9,7 +9,7 @@ import { rejectionText } from "../../model/notes/rejection-text.ts";
 import { OTHER_RUN_TEXT } from "../../model/notes/run-changes.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
-import { newerFilesText } from "../model/run-remarks.ts";
+import { newerFilesText } from "../model/run-outcome.ts";
 import {
   lastStoredWork,
   lastSuccess,

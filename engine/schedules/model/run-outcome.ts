@@ -23,3 +23,6 @@ export type OutcomeReason = {
 
 export const isSuccessful = (outcome: RunOutcome | undefined): boolean =>
   outcome === "completed" || outcome === "held";
+
+export const newerFilesText = (date: string): string =>
+  `an empty run has newer files; to select it, use --date ${date}`;

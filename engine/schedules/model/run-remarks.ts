@@ -172,6 +172,3 @@ export const remarkText = (schedule: string, { kind, ...facts }: Remark): Worded
   step: facts.step,
   ...TEXTS[kind]({ ...facts, schedule }),
 });
-
-export const newerFilesText = (date: string): string =>
-  `an empty run has newer files; to select it, use --date ${date}`;
