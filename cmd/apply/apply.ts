@@ -90,8 +90,7 @@ export const apply = command({
       // Send uploads even if nothing changes: the nodes that stored them may be gone.
       await files.uploads.send(client);
       await takeSteps(steps, context);
-      await printReceivers(
-        client,
+      printReceivers(
         steps.filter(({ kind }) => kind === "schedule"),
         context,
       );

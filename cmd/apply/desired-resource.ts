@@ -21,6 +21,8 @@ export type Change = {
   readonly effects?: readonly RunEffect[] | undefined;
   /** Of a schedule: its jobs that list several machines. */
   readonly failovers?: readonly Failover[];
+  /** Of a schedule: who gets its failures afterwards. */
+  readonly receivers?: readonly string[] | undefined;
   /** Of a named resource: the most that one job can reserve afterwards. */
   readonly amountMax?: number;
 };

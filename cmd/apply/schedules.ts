@@ -82,6 +82,7 @@ const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
       fields,
       effects,
       failovers: failoversOf(schedule),
+      receivers: preview?.failureReceivers?.names,
       after: preview && fieldsOf(preview),
     };
     const isPaused = schedule.paused ?? options.stored?.isPaused;

@@ -107,7 +107,8 @@ export const scheduleAdd = command({
       printChange({ ...schedule, change, nextAt, isPaused }, { args, world });
       world.err(effectLines(effects) + everyMinuteWarning(schedule));
       if (change !== "same") printLocation(spec, { args, world });
-      await printReceivers(client, [{ name, change, fields: planned.fields }], {
+      const receivers = planned.preview?.failureReceivers?.names;
+      printReceivers([{ name, change, fields: planned.fields, receivers }], {
         args,
         world,
       });

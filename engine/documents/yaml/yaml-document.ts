@@ -1,4 +1,4 @@
-import { isMap, isScalar, isSeq, type ParsedNode, parseAllDocuments } from "yaml";
+import { Composer, isMap, isScalar, isSeq, type ParsedNode, Parser } from "yaml";
 import { ok, type Result } from "../../lib/result.ts";
 import { type DocumentError, lineAt, type SpecDocument } from "../document-error.ts";
 import { keyText, type Pair, resolveAliases } from "./yaml-aliases.ts";
@@ -15,7 +15,9 @@ export function readYaml(given: string): Result<SpecDocument, DocumentError> {
   const text = given.replace(/\r(?!\n)/g, "\n");
   const tokens = checkTokens(text);
   if (!tokens.ok) return tokens;
-  const document = parseAllDocuments<ParsedNode>(text, OPTIONS)[0];
+  const parser = new Parser();
+  const trees = [...tokens.value.flatMap((token) => [...parser.next(token)]), ...parser.end()];
+  const [document] = new Composer<ParsedNode>(OPTIONS).compose(trees);
   const [error] = document?.errors ?? [];
   if (error !== undefined) return explainYaml(text, error);
   const root = document?.contents ?? null;

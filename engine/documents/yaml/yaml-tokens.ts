@@ -5,15 +5,14 @@ import { quotedLine } from "../quoted-line.ts";
 
 /**
  * Rejects unsupported YAML by its tokens, before any nodes are built: multiple documents, tags
- * and excessive nesting.
+ * and excessive nesting. Returns the tokens for the parser.
  */
-export function checkTokens(text: string): Result<null, DocumentError> {
+export function checkTokens(text: string): Result<readonly string[], DocumentError> {
   const check = new TokenCheck();
-  let count = 0;
+  const tokens: string[] = [];
   for (const { type, token, offset } of tokensOf(text)) {
     const at = { text, offset };
-    count += 1;
-    if (count > TOKENS_MAX) return errorAt(at, TOO_LARGE);
+    if (tokens.push(token) > TOKENS_MAX) return errorAt(at, TOO_LARGE);
     if (isUnclosed(type, token)) return errorAt(at, "has an unterminated quote");
     const rejection = check.reject(type, offset);
     if (rejection === null) continue;
@@ -21,7 +20,7 @@ export function checkTokens(text: string): Result<null, DocumentError> {
     return errorAt(where, rejection.sentence, rejection.isQuotable ? quotedLine(at) : "");
   }
   const rejection = check.unclosed();
-  return rejection === null ? ok(null) : errorAt({ text, ...rejection }, rejection.sentence);
+  return rejection === null ? ok(tokens) : errorAt({ text, ...rejection }, rejection.sentence);
 }
 
 /** Composing many tokens is slow, and would block the node that receives the document. */

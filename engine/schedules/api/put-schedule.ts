@@ -1,3 +1,4 @@
+import { failureReceivers } from "../state/alerts/named-receivers.ts";
 import {
   type ScheduleDefinition as DefinitionMessage,
   type PutScheduleRequest,
@@ -119,13 +120,17 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
     nextAt: firstTime(context, body),
   };
   const index = view.appliedIndex;
-  if (dryRun) return ok({ index, ...answer, ...previewOf(change, { body, principal, known }) });
+  if (dryRun && change === "same") return ok({ index, ...answer });
+  if (dryRun) return ok({ index, ...answer, preview: previewOf(view, caller, { body, principal, known }) });
   const put = await store(context, owner, { body: { ...body, dropped }, change });
   return put.ok ? ok({ index: put.value.index, ...answer }) : put;
 };
 
-const previewOf = (change: string, { body, principal, known }: Omit<Change, "fields">) =>
-  change === "same" ? {} : { preview: previewMessage(body, principal, known) };
+function previewOf(view: ClusterView, caller: Caller, { body, principal, known }: Omit<Change, "fields">) {
+  const wanted = { principal, jobs: body.order.jobs };
+  const names = isOwner(caller, wanted) ? failureReceivers(view, wanted) : null;
+  return { ...previewMessage(body, principal, known), ...(names && { failureReceivers: { names: [...names] } }) };
+}
 
 const store = (
   context: ApiContext,

@@ -3,7 +3,6 @@ import {
   type GetScheduleRequest,
   GetScheduleResponse,
 } from "../../../proto/gen/nl/v1/schedules.ts";
-import { isOwner } from "../../api/access/as-owner.ts";
 import { maySeeValues, valuesSince } from "../../api/jobs/redact-job.ts";
 import { withView } from "../../api/operations/handler.ts";
 import type { Caller } from "../../api/pipeline/caller.ts";
@@ -13,7 +12,6 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { nextInstants } from "../calendar/instants.ts";
 import { HISTORY_PAGE_MAX } from "../model/schedule.ts";
 import { isAway } from "../state/absence.ts";
-import { failureReceivers } from "../state/alerts/named-receivers.ts";
 import { valueText } from "../state/runs/carried-value.ts";
 import { historyOf } from "../state/runs/run-history.ts";
 import { SCHEDULE, type Schedule } from "../state/schedule.ts";
@@ -80,7 +78,6 @@ function scheduleResponse(
     ...visibleOrigin(caller, schedule),
     history,
     carried,
-    failureReceivers: isOwner(caller, schedule) ? receiverNames(view, schedule) : undefined,
   };
   const incompleteUntil = historyOf(view, schedule)?.unknownUntil || undefined;
   const blocked = (schedule.blocked ?? []).map(({ at }) => at);
@@ -105,9 +102,4 @@ export function carriedMessage(
   const carried = historyOf(view, schedule)?.carried;
   const value = readValue(view, carried?.valueId);
   return carried && value !== undefined ? { value, at: carried.at } : undefined;
-}
-
-function receiverNames(view: ClusterView, schedule: Schedule) {
-  const names = failureReceivers(view, schedule);
-  return names === null ? undefined : { names: [...names] };
 }

@@ -72,6 +72,7 @@ const O_PATH = 0o10000000;
 const O_CLOEXEC = 0o2000000;
 const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_WRONLY, R_OK, X_OK } = constants;
 const OWNER_BITS_SHIFT = 6;
+const READ_BY_ALL = 0o444;
 const OPEN_ENTRY = O_PATH | O_NOFOLLOW | O_CLOEXEC;
 
 /** Each level of a walk holds a file descriptor. */
@@ -233,7 +234,7 @@ export class JobDirectory {
     const entry = this.pathOf(name);
     const path = pathBytes([...above, name].join("/"));
     const stats = orNull(() => lstatSync(entry));
-    const makeReadable = (): boolean => grantAccess(entry);
+    const makeReadable = (): boolean => isPublicFile(stats) || grantAccess(entry);
     if (stats?.isFile()) {
       const moveTo = (to: string, mustCopy = false): Promise<boolean> =>
         moveFile(entry, to, { uid: stats.uid, mustCopy });
@@ -369,6 +370,10 @@ const pathBytes = (names: string): Buffer => Buffer.from(names, "latin1");
 /** It does not block if a pipe has taken the file's name. */
 const openFile = (entry: Buffer): number | null =>
   orNull(() => openSync(entry, O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+
+/** Most files are, and testing the access takes four system calls. */
+const isPublicFile = (stats: Stats | null): boolean =>
+  stats?.isFile() === true && (stats.mode & READ_BY_ALL) === READ_BY_ALL;
 
 /** Whether nl can read a file or search a directory, after it has changed the mode of its own. */
 function grantAccess(entry: Buffer): boolean {

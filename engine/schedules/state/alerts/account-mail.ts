@@ -51,7 +51,7 @@ function failsRun(view: ClusterView, job: Job): boolean {
 /** A node with a `sendmail` on a machine of the schedule. One that is down gets the mail when it returns. */
 export function mailNode(
   view: ClusterView,
-  { jobs, principal }: Schedule,
+  { jobs, principal }: Pick<Schedule, "principal" | "jobs">,
   preferred?: NodeId | null,
 ): NodeRecord | undefined {
   const offering = [...view.nodes.values()].filter(

@@ -426,7 +426,7 @@ export interface Schedule {
   origin?:
     | string
     | undefined;
-  /** Who gets its failures, for people. Only from GetSchedule for its owner, and not with notify: none. */
+  /** Who gets its failures, for people. Only in the preview of a dry run by its owner, and not with notify: none. */
   failureReceivers?: ReceiverNames | undefined;
 }
 
