@@ -1,6 +1,5 @@
 import { hostname, uptime } from "node:os";
 import { assert } from "../../engine/lib/assert.ts";
-import { parseSchedule } from "../../engine/schedules/documents-parser.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { asFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
@@ -36,6 +35,8 @@ export async function raiseAlarm(
   { args, world }: CommandContext,
 ): Promise<void> {
   const hasLine = text.some((line) => line.startsWith("*") && line.endsWith(ADOPT_CRON_MARK));
+  // `nl status` imports this file, and would take half as long again with the parser.
+  const { parseSchedule } = await import("../../engine/schedules/documents-parser.ts");
   const parsed = parseSchedule(alarmName(), {
     at: new Date(world.now() + (hasLine ? EDIT_DELAY_MILLIS_MAX : SOON_MILLIS)).toISOString(),
     command: ["/bin/sh", "-c", 'echo "$0"; exit 1', stoppedSyncReport()],
