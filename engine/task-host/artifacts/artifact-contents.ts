@@ -7,8 +7,11 @@ import { ignoreMissing, unlessMissing } from "../../lib/files/missing-file.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { ARTIFACTS_PACK, type IndexedFile } from "./artifact-index.ts";
 
-/** Small files are read on this thread, so many of them would block the event loop. */
-const READS_PER_TURN = 128;
+/** Small files are handled on this thread, so many of them would block the event loop. */
+export const FILES_PER_TURN = 128;
+
+/** Handing a call for such a file to another thread would cost several times as much as the call. */
+export const isSmall = ({ sizeBytes }: IndexedFile): boolean => sizeBytes <= BLOCK_BYTES;
 
 /**
  * Reads the artifacts of one output directory before, while and after `packArtifacts` moves them:
@@ -34,9 +37,8 @@ export class ArtifactContents implements AsyncDisposable {
   /** Throws if the bytes are in neither the file nor the pack. */
   async read(artifact: IndexedFile, offset: number, length: number): Promise<Buffer> {
     const path = join(this.#directory, artifact.file);
-    const isSmall = artifact.sizeBytes <= BLOCK_BYTES;
-    if (isSmall && ++this.#smallReads % READS_PER_TURN === 0) await setImmediate();
-    const left = isSmall
+    if (isSmall(artifact) && ++this.#smallReads % FILES_PER_TURN === 0) await setImmediate();
+    const left = isSmall(artifact)
       ? readSmall(path).subarray(offset, offset + length)
       : await readLeft(path, offset, length);
     if (left.length === length) return left;
@@ -89,9 +91,6 @@ async function readLeft(path: string, offset: number, length: number): Promise<B
   return bytes.subarray(0, Math.max(0, size - offset));
 }
 
-/**
- * A file of one block is removed, and never truncated. Reading it on another thread would cost
- * several times as much.
- */
+/** A file of one block is removed, and never truncated, so no read races with a truncation. */
 const readSmall = (path: string): Buffer =>
   unlessMissing(() => readFileSync(path)) ?? Buffer.alloc(0);

@@ -1,4 +1,5 @@
-import { statSync } from "node:fs";
+import { setImmediate } from "node:timers/promises";
+import { statSync, unlinkSync } from "node:fs";
 import { constants, type FileHandle, open, truncate, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { filesTrailer } from "../../blobs/formats/files-pack.ts";
@@ -9,20 +10,17 @@ import {
   withChecksums,
 } from "../../blobs/formats/pack.ts";
 import { joinBytes } from "../../lib/bytes/as-buffer.ts";
-import { ignoreMissing } from "../../lib/files/missing-file.ts";
+import { ignoreMissing, unlessMissing } from "../../lib/files/missing-file.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { packBlob } from "../../model/blobs/blob-id.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
 import { requireSpareSpace } from "../../storage/disk/failed-writes.ts";
 import { writeAll } from "../../storage/small-files/write-all.ts";
-import { ArtifactContents, readAt } from "./artifact-contents.ts";
+import { ArtifactContents, FILES_PER_TURN, isSmall, readAt } from "./artifact-contents.ts";
 import { ARTIFACTS_PACK, type IndexedFile, readIndex } from "./artifact-index.ts";
 
 /** How much content is on the disk twice at a time. Each step costs one sync. */
 export const STEP_BYTES = 64 * BLOCK_BYTES;
-
-/** The threads that remove files are woken once for all of them. */
-const CUTS_AT_ONCE = 128;
 
 /** A range of one file. */
 type Part = { readonly artifact: IndexedFile; readonly from: number; readonly to: number };
@@ -107,19 +105,17 @@ function isMoved(directory: string, [first]: readonly Part[]): boolean {
 /** Whole blocks: a file system zeroes the rest of a partial one, perhaps before a crash undoes the cut. */
 const keptBytes = ({ from }: Part): number => Math.ceil(from / BLOCK_BYTES) * BLOCK_BYTES;
 
-async function cutOffAll(directory: string, [first, ...others]: readonly Part[]): Promise<void> {
-  for (let end = others.length; end > 0; end -= CUTS_AT_ONCE) {
-    const some = others.slice(Math.max(0, end - CUTS_AT_ONCE), end);
-    const cuts = some.map((part) => cutOff(directory, part));
-    await Promise.allSettled(cuts);
-    await Promise.all(cuts);
+async function cutOffAll(directory: string, parts: readonly Part[]): Promise<void> {
+  for (const [at, part] of parts.toReversed().entries()) {
+    await cutOff(directory, part);
+    if (at % FILES_PER_TURN === FILES_PER_TURN - 1) await setImmediate();
   }
-  if (first !== undefined) await cutOff(directory, first);
 }
 
 async function cutOff(directory: string, part: Part): Promise<void> {
   const path = join(directory, part.artifact.file);
   const length = keptBytes(part);
+  if (length === 0 && isSmall(part.artifact)) return void unlessMissing(() => unlinkSync(path));
   if (length === 0) return void (await unlink(path).catch(ignoreMissing));
   // Another artifact may be a hard link to the same file.
   if (length >= part.artifact.sizeBytes || statSync(path).nlink > 1) return;

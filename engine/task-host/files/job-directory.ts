@@ -398,13 +398,17 @@ async function moveFile(
   { uid, mustCopy }: { readonly uid: number; readonly mustCopy: boolean },
 ): Promise<boolean> {
   const isAsFound = (now: Stats): boolean => now.isFile() && now.uid === uid;
-  const fd = orNull(() => openSync(entry, OPEN_ENTRY));
-  if (fd === null) return false;
-  using _file = closing(fd);
-  if (!isAsFound(fstatSync(fd))) return false;
+  const found = orNull(() => lstatSync(entry));
+  if (found === null || !isAsFound(found)) return false;
   // Renaming fails if a container created the directory as another user.
   const isCopy = mustCopy || !succeeds(() => renameSync(entry, target));
-  if (isCopy) await copyFile(`/proc/self/fd/${fd}`, target);
+  if (isCopy) {
+    const fd = orNull(() => openSync(entry, OPEN_ENTRY));
+    if (fd === null) return false;
+    using _file = closing(fd);
+    if (!isAsFound(fstatSync(fd))) return false;
+    await copyFile(`/proc/self/fd/${fd}`, target);
+  }
   const moved = lstatSync(target);
   if (!isCopy && !isAsFound(moved)) {
     await JobDirectory.remove(target);
