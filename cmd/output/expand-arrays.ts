@@ -23,7 +23,7 @@ export async function expandArrays(
   const { states = [] } = selection;
   const elements =
     one.elements?.filter(({ state }) => states.length === 0 || states.includes(state)) ??
-    (await collectJobs(client, { ...selection, array: job.id }));
+    (await collectJobs(client, { ...selection, array: job.id, withoutItems: true }));
   onJob(job, elements.length);
   elements.sort((a, b) => a.arrayIndex - b.arrayIndex);
   return elements.map((element) => ({

@@ -82,8 +82,10 @@ export function listedJob(
   const row = (job: Job) => {
     if (request.search !== undefined)
       return { ...jobSummaryMessage(job, view), ...latestRow(view, job) };
+    const { spec, ...listed } = jobListMessage(job, view);
     const message = {
-      ...jobListMessage(job, view),
+      ...listed,
+      spec: request.withoutItems ? withoutItems(spec) : spec,
       waitingFor: why.inWords(job.id),
       used: usedBy(job, view),
       newerRun: newerRun(view, job)?.id,
@@ -96,6 +98,9 @@ export function listedJob(
   };
   return (job) => redactJob({ caller, view }, job, row(job));
 }
+
+const withoutItems = (spec: JobMessage["spec"]): JobMessage["spec"] =>
+  spec?.array ? { ...spec, array: { ...spec.array, items: [] } } : spec;
 
 /** Dead letters have their own index; other jobs are scanned. */
 function* chosen(

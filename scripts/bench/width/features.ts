@@ -145,19 +145,20 @@ const MAPS: Feature = {
   cleanUp: "nl rm -y --name maps",
 };
 
+/** The node is fixed, because a server relays the data of any other. */
 const STREAMS: Feature = {
   small: { count: 10, unit: "MB" },
   prepare: "head -c $((N * 1000000)) /dev/urandom >file",
   rows: [
     {
       name: "nl run -i",
-      run: "cat file | nl run -i --name input -- wc -c >out",
+      run: "cat file | nl run -i --name input --require node=n1 -- wc -c >out",
       check: 'test "$(cat out)" = $((N * 1000000))',
       peer: "cat file | cat | wc -c",
     },
     {
       name: "nl run -- cat",
-      run: "nl run --here --name stream --output-keep 64Mi -- cat file | cat >out",
+      run: "nl run --here --name stream --require node=n1 --output-keep 64Mi -- cat file | cat >out",
       check: "cmp file out; nl ps --all -q --name stream >job",
       peer: "cat file | tee peer | cat >/dev/null",
     },
@@ -189,7 +190,7 @@ const FILES: Feature = {
     {
       name: "outputs",
       // The node packs the files after the job has finished.
-      run: `nl submit -q --name files --outputs required -- sh -c "${SPLIT} \\$NL_OUTPUTS/" >job
+      run: `nl submit -q --name files --require node=n1 --outputs required -- sh -c "${SPLIT} \\$NL_OUTPUTS/" >job
         nl wait "$(cat job)" >/dev/null
         until rest "jobs/$(cat job)" | grep -q '"content":"files"'; do sleep 0.3; done`,
       check: ":",

@@ -529,7 +529,11 @@ export interface ListJobsRequest {
     | string
     | undefined;
   /** Only the jobs of this schedule, with their reruns. */
-  schedule?: string | undefined;
+  schedule?:
+    | string
+    | undefined;
+  /** Omit the items of an array from `spec`, where each of its elements would repeat them. */
+  withoutItems?: boolean | undefined;
 }
 
 export interface ListJobsResponse {
@@ -4503,6 +4507,7 @@ function createBaseListJobsRequest(): ListJobsRequest {
     withElements: undefined,
     search: undefined,
     schedule: undefined,
+    withoutItems: undefined,
   };
 }
 
@@ -4570,6 +4575,9 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     }
     if (message.schedule !== undefined) {
       writer.uint32(2210).string(message.schedule);
+    }
+    if (message.withoutItems !== undefined) {
+      writer.uint32(2216).bool(message.withoutItems);
     }
     return writer;
   },
@@ -4755,6 +4763,14 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
             message.schedule = reader.string();
             continue;
           }
+          case 277: {
+            if (tag !== 2216) {
+              break;
+            }
+
+            message.withoutItems = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4793,6 +4809,7 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     message.withElements = object.withElements ?? undefined;
     message.search = object.search ?? undefined;
     message.schedule = object.schedule ?? undefined;
+    message.withoutItems = object.withoutItems ?? undefined;
     return message;
   },
 };
