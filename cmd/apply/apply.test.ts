@@ -121,3 +121,10 @@ test("independent schedules are planned in one call, and changed or removed in a
   expect(await countWrites(() => apply({}, "--prune"))).toBe(1);
   expect((await nl("schedule", "ls", "-q")).out).not.toMatch(/^n\d/m);
 });
+
+test("a new schedule's receivers are reported, and an unchanged one's are not", async () => {
+  const report = "failures of fresh are reported to nobody";
+
+  expect((await apply({ fresh: plain })).err).toContain(report);
+  expect((await apply({ fresh: plain })).err).not.toContain(report);
+});
