@@ -1,4 +1,3 @@
-import { failureReceivers } from "../state/alerts/named-receivers.ts";
 import {
   type ScheduleDefinition as DefinitionMessage,
   type PutScheduleRequest,
@@ -50,6 +49,7 @@ import {
   preservedOptions,
 } from "../model/schedule-options.ts";
 import { changedTriggers, pickTriggers } from "../model/triggers.ts";
+import { failureReceivers } from "../state/alerts/named-receivers.ts";
 import { allHeirs, declaredTiming, rejectNeeds } from "../state/needs-graph.ts";
 import type { PutSchedule } from "../state/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../state/schedule.ts";
@@ -120,16 +120,22 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
     nextAt: firstTime(context, body),
   };
   const index = view.appliedIndex;
-  if (dryRun && change === "same") return ok({ index, ...answer });
-  if (dryRun) return ok({ index, ...answer, preview: previewOf(view, caller, { body, principal, known }) });
+  if (dryRun)
+    return ok({ index, ...answer, ...previewOf(view, caller, { body, principal, known, change }) });
   const put = await store(context, owner, { body: { ...body, dropped }, change });
   return put.ok ? ok({ index: put.value.index, ...answer }) : put;
 };
 
-function previewOf(view: ClusterView, caller: Caller, { body, principal, known }: Omit<Change, "fields">) {
+function previewOf(
+  view: ClusterView,
+  caller: Caller,
+  { body, principal, known, change }: Omit<Change, "fields"> & { readonly change: string },
+) {
+  if (change === "same") return {};
   const wanted = { principal, jobs: body.order.jobs };
   const names = isOwner(caller, wanted) ? failureReceivers(view, wanted) : null;
-  return { ...previewMessage(body, principal, known), ...(names && { failureReceivers: { names: [...names] } }) };
+  const receivers = names && { failureReceivers: { names: [...names] } };
+  return { preview: { ...previewMessage(body, principal, known), ...receivers } };
 }
 
 const store = (

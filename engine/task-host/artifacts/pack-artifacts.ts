@@ -1,7 +1,7 @@
-import { setImmediate } from "node:timers/promises";
 import { statSync, unlinkSync } from "node:fs";
 import { constants, type FileHandle, open, truncate, unlink } from "node:fs/promises";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { filesTrailer } from "../../blobs/formats/files-pack.ts";
 import {
   areBlocksIntact,

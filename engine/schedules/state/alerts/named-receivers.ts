@@ -27,7 +27,10 @@ export function receiversOfSchedules(view: ClusterView, owner: string): readonly
 }
 
 /** Who gets the schedule's failures, as its owner would name them. Null if the owner has chosen nobody. */
-export function failureReceivers(view: ClusterView, schedule: Pick<Schedule, "principal" | "jobs">): readonly string[] | null {
+export function failureReceivers(
+  view: ClusterView,
+  schedule: Pick<Schedule, "principal" | "jobs">,
+): readonly string[] | null {
   const defaults = view.records(DEFAULT_RECEIVERS).get(schedule.principal)?.receivers ?? [];
   const node = view.featureLevel >= ACCOUNT_MAIL_LEVEL && mailNode(view, schedule);
   const account = node ? [`your Unix account on ${machineName(node.labels)}, by email`] : [];
