@@ -11,7 +11,7 @@ import { ARTIFACTS_PACK, type IndexedFile } from "./artifact-index.ts";
 export const FILES_PER_TURN = 128;
 
 /** Handing a call for such a file to another thread would cost several times as much as the call. */
-export const isSmall = ({ sizeBytes }: IndexedFile): boolean => sizeBytes <= BLOCK_BYTES;
+export const fitsOneBlock = ({ sizeBytes }: IndexedFile): boolean => sizeBytes <= BLOCK_BYTES;
 
 /**
  * Reads the artifacts of one output directory before, while and after `packArtifacts` moves them:
@@ -37,8 +37,8 @@ export class ArtifactContents implements AsyncDisposable {
   /** Throws if the bytes are in neither the file nor the pack. */
   async read(artifact: IndexedFile, offset: number, length: number): Promise<Buffer> {
     const path = join(this.#directory, artifact.file);
-    if (isSmall(artifact) && ++this.#smallReads % FILES_PER_TURN === 0) await setImmediate();
-    const left = isSmall(artifact)
+    if (fitsOneBlock(artifact) && ++this.#smallReads % FILES_PER_TURN === 0) await setImmediate();
+    const left = fitsOneBlock(artifact)
       ? readSmall(path).subarray(offset, offset + length)
       : await readLeft(path, offset, length);
     if (left.length === length) return left;

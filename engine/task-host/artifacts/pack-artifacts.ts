@@ -16,7 +16,7 @@ import { packBlob } from "../../model/blobs/blob-id.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
 import { requireSpareSpace } from "../../storage/disk/failed-writes.ts";
 import { writeAll } from "../../storage/small-files/write-all.ts";
-import { ArtifactContents, FILES_PER_TURN, isSmall, readAt } from "./artifact-contents.ts";
+import { ArtifactContents, FILES_PER_TURN, fitsOneBlock, readAt } from "./artifact-contents.ts";
 import { ARTIFACTS_PACK, type IndexedFile, readIndex } from "./artifact-index.ts";
 
 /** How much content is on the disk twice at a time. Each step costs one sync. */
@@ -115,7 +115,8 @@ async function cutOffAll(directory: string, parts: readonly Part[]): Promise<voi
 async function cutOff(directory: string, part: Part): Promise<void> {
   const path = join(directory, part.artifact.file);
   const length = keptBytes(part);
-  if (length === 0 && isSmall(part.artifact)) return void unlessMissing(() => unlinkSync(path));
+  if (length === 0 && fitsOneBlock(part.artifact))
+    return void unlessMissing(() => unlinkSync(path));
   if (length === 0) return void (await unlink(path).catch(ignoreMissing));
   // Another artifact may be a hard link to the same file.
   if (length >= part.artifact.sizeBytes || statSync(path).nlink > 1) return;
