@@ -64,6 +64,7 @@ export const MS = {
 export const PR = {
   SET_PDEATHSIG: 1,
   SET_DUMPABLE: 4,
+  SET_KEEPCAPS: 8,
   SET_NAME: 15,
   SET_SECCOMP: 22,
   CAPBSET_DROP: 24,

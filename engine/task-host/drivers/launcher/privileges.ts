@@ -13,7 +13,23 @@ const SECCOMP_MODE_FILTER = 2;
 const FILTER_INSTRUCTION_BYTES = 8;
 
 /** Switches permanently from root to another user. */
-export function becomeUser(plan: Plan, { uid, gid }: User, groups: readonly number[] = []): void {
+export function becomeUser(plan: Plan, user: User, groups: readonly number[] = []): void {
+  setIds(plan, user, groups);
+  keepCapabilities(plan, []);
+}
+
+/**
+ * The same for a child that shares the memory of a privileged parent. With `fs.suid_dumpable` at 1,
+ * a change of ids would let that user trace the child. Its capabilities prevent that meanwhile.
+ */
+export function becomeUserInSharedMemory(plan: Plan, user: User): void {
+  plan.call("prctl", PR.SET_KEEPCAPS, 1);
+  setIds(plan, user, []);
+  plan.call("prctl", PR.SET_DUMPABLE, 0);
+  keepCapabilities(plan, []);
+}
+
+function setIds(plan: Plan, { uid, gid }: User, groups: readonly number[]): void {
   plan.onFailure(`the process did not become user ${uid}:${gid}`);
   plan.call("setgroups", groups.length, bytesOf(groups));
   plan.call("setresgid", gid, gid, gid);
@@ -21,7 +37,6 @@ export function becomeUser(plan: Plan, { uid, gid }: User, groups: readonly numb
   // Those calls also succeed for an id that the kernel reads as "leave unchanged".
   plan.expect(gid, "getegid");
   plan.expect(uid, "geteuid");
-  keepCapabilities(plan, []);
 }
 
 /** Gives nl's own user these ids in the user namespace that the process has just created. */

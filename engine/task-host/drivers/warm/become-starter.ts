@@ -3,7 +3,7 @@ import { CLONE, MACHINE, MS, O, PR, SIG } from "../launcher/linux.ts";
 import { NO_PRIVILEGES } from "../launcher/new-root.ts";
 import { type Plan, STATUS_FD, type Value } from "../launcher/plan.ts";
 import {
-  becomeUser,
+  becomeUserInSharedMemory,
   emptyBoundingSet,
   keepCapabilities,
   setFilter,
@@ -96,7 +96,7 @@ function setUpElement(plan: Plan, { isolation, landlock }: WarmPlan, key: bigint
   if (isolation !== null) {
     plan.onFailure("cannot create the namespaces");
     plan.call("unshare", CLONE.NEWIPC, 0, 0, 0, 0, key);
-    if (isolation.user?.uid) becomeUser(plan, isolation.user);
+    if (isolation.user?.uid) becomeUserInSharedMemory(plan, isolation.user);
     else keepCapabilities(plan, []);
   }
   plan.onFailure("cannot set up the process");
