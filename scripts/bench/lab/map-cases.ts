@@ -152,7 +152,7 @@ const silentMap =
 
 const trueMap = silentMap(`-- ${PROGRAMS.silent}`);
 const artifactMap = silentMap("--artifact '*.txt' -- touch {}.txt");
-const outputsMap = silentMap(`--outputs required -- sh -c ': >"$NL_OUTPUTS/$1"' sh`);
+const outputsMap = silentMap(`--outputs required -- sh -c 'echo "$1" >"$NL_OUTPUTS/file"' sh`);
 
 /** A rate counts only if the output is complete. */
 export async function echoMap(nl: Nl, jobs: number): Promise<number> {
