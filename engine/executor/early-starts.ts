@@ -4,8 +4,11 @@ import type { Turn } from "../platform/task-host.ts";
 import type { PendingStarts, Start } from "./pending-starts.ts";
 import type { TaskTable } from "./task-table.ts";
 
-/** How many queued attempts the task host gets for each slot. */
-const PER_SLOT = 2;
+/**
+ * How many queued attempts the task host gets for each slot. When they run out, it syncs and
+ * reports each exit alone, so they must last for a batch of exits.
+ */
+const PER_SLOT = 6;
 
 /**
  * Sends the first attempts of each slot queue to the task host before their turn, so that a slot
