@@ -138,6 +138,7 @@ describe("the steps after an approval", () => {
     value(await alice.approveJob(id("gate")));
     value(await finished(id("verify")));
     const deploy = value(await rerun(id("deploy"))).jobId;
+    value(await finished(deploy));
 
     value(await alice.rejectJob(value(await rerun(id("gate"))).jobId));
 
