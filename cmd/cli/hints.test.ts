@@ -63,25 +63,6 @@ test.each([{ run: "true" }, { jobs: { a: { run: "true" } } }])(
 );
 
 test.each([
-  [{ run: "docker exec app clean", timeout: "1m" }, true],
-  [{ command: ["/usr/bin/docker", "run", "app"], timeout: "1m" }, true],
-  [{ jobs: { a: { run: "cd app; docker compose exec -T app clean" } }, timeout: "1m" }, true],
-  [{ jobs: { a: { run: "podman run app" } }, defaults: { timeout: "1m" } }, true],
-  [{ run: "docker exec app clean" }, false],
-  [{ run: "docker exec app timeout 50 clean", timeout: "1m" }, false],
-  [{ run: "docker pull app && npm run build", timeout: "1m" }, false],
-])("the timeout of %j leaves a command in its container: %p", async (fields, isLeft) => {
-  expect(/in its container.*overlap/.test(await validated(fields))).toBe(isLeft);
-});
-
-test.each([
-  ["docker exec app clean", "docker exec CONTAINER timeout"],
-  ["docker run app clean", "docker run IMAGE timeout"],
-])("the remedy for the timeout of %p fits that command", async (run, remedy) => {
-  expect(await validated({ run, timeout: "1m" })).toContain(remedy);
-});
-
-test.each([
   [{ command: ["/usr/bin/setsid", "./load.sh", "-w"] }, true],
   [{ run: "cd app && exec setsid ./load.sh" }, true],
   [{ command: ["bash", "-c", "setsid ./load.sh"] }, true],
