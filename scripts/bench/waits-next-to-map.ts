@@ -15,6 +15,8 @@ type Kind = (typeof KINDS)[number];
 type Waits = Readonly<Record<Kind, number>>;
 type Builds = { readonly own: Nl; readonly baseline: Nl };
 
+/** With fewer, the noise would hide any difference. */
+const ROUNDS_MIN = 5;
 const JOBS_PER_ROUND = 3;
 /** The map is cancelled long before it has run so many. */
 const ITEMS = 25 * JOBS;
@@ -26,7 +28,7 @@ export async function checkWaits(builds: Builds, rounds: number): Promise<Target
     await timeScript(`${command} certs issue ${flags} >/dev/null`);
   }
   const pairs: (readonly [own: Waits, baseline: Waits])[] = [];
-  for (let round = 0; round < Math.max(2, rounds); round++)
+  for (let round = 0; round < Math.max(ROUNDS_MIN, rounds); round++)
     pairs.push([await measureWaits(builds.own), await measureWaits(builds.baseline)]);
   return KINDS.map((kind) => {
     const verdict = verdictOf(pairs.map(([own, baseline]) => own[kind] / baseline[kind]));
@@ -71,8 +73,11 @@ async function waitOf({ command, directory }: Nl, kind: Kind): Promise<number> {
     kind === "another user"
       ? `--ca-cert ${file("ca.pem")} --cert ${file("client.pem")} --key ${file("client-key.pem")}`
       : "--priority 100";
-  const submit = `${command} submit ${flags} --wait -o json -- ${PROGRAMS.silent} 2>/dev/null`;
-  const { output } = await run(["sh", "-c", submit]);
+  const submit = `id=$(${command} submit ${flags} -q -- ${PROGRAMS.silent})`;
+  const wait = `${command} wait "$id" >/dev/null`;
+  const script = `{ ${submit} && ${wait} && ${command} inspect -o json "$id"; } 2>/dev/null`;
+  const { output, exitCode } = await run(["sh", "-c", script]);
+  if (exitCode !== 0) throw new Error(`${script} failed (${exitCode})`);
   const job: Record<"submittedAt" | "startedAt", string> = JSON.parse(output);
   return Date.parse(job.startedAt) - Date.parse(job.submittedAt);
 }
