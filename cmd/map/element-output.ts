@@ -57,7 +57,7 @@ export class ElementOutput {
       if (job === undefined || !hasOutput || signal.aborted) continue;
       if (job.id === "") this.#options.onGap(job, "it was deleted");
       else if (output !== undefined) opened.push([job, output.chunks.map(ok)]);
-      else opened.push([job, prefetched(this.#read(job, signal))]);
+      else opened.push([job, prefetched((own) => this.#read(job, AbortSignal.any([signal, own])))]);
       const first = opened.length === READS_MAX ? opened.shift() : undefined;
       if (first !== undefined) await this.#copy(...first);
     }

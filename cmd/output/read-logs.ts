@@ -85,7 +85,9 @@ export async function readLogs(
       report(error && jobs.length > 1 && error.code !== "forbidden" ? withJobId(error, id) : error);
   };
   const open = ({ id, attempt }: LoggedJob): Chunks =>
-    prefetched(readChunks(client, id, { ...options, attempt: attempt ?? options.attempt }));
+    prefetched((signal) =>
+      readChunks(client, id, { ...options, attempt: attempt ?? options.attempt, signal }),
+    );
   if (options.follow) await followed(jobs, (job) => print(job, open(job)), world);
   else await inOrder(jobs, open, print);
   if (codes.size === 0) skipped.forEach(report);
@@ -133,7 +135,7 @@ type Chunks = AsyncIterable<Result<OutputChunk, NlError>>;
 async function* readChunks(
   client: Reader,
   jobId: string,
-  options: LogOptions,
+  options: LogOptions & { readonly signal: AbortSignal },
 ): AsyncGenerator<Result<OutputChunk, NlError>> {
   const { follow, tailBytes, lines } = options;
   const attempt = options.attempt ?? 0;
@@ -144,7 +146,7 @@ async function* readChunks(
   const untilJobOver = options.attempt === null;
   const request = { jobId, follow, untilJobOver, tailBytes, ...position.value };
   // Reading needs no cleanup, so an interrupt or a closed pipe may simply end the process.
-  yield* client.readOutput(request, new AbortController().signal);
+  yield* client.readOutput(request, options.signal);
 }
 
 /** Returns null if everything was printed. */
