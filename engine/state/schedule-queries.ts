@@ -77,7 +77,7 @@ export type ScheduleQueries = {
   /** Tests for the jobs that the source retains beyond the cluster's period. */
   readonly keptTest: (input: RetentionInput, source: JobSource) => (job: Job) => boolean;
   /** Whether `keep` covers every job of the source that has not expired. */
-  readonly keepsEveryJob: (view: ClusterView, source: JobSource) => boolean;
+  readonly keepsEveryJob: (input: RetentionInput, source: JobSource) => boolean;
   /** The name of the schedule that retains the job. */
   readonly keptBy: (view: ClusterView, job: Job) => string | undefined;
   /** Null if the source keeps no runs. */

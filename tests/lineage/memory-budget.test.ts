@@ -10,8 +10,11 @@ import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { overrideLimits } from "../../engine/model/limits.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { SCHEDULE, type ScheduleSpec } from "../../engine/schedules/state/schedule.ts";
+import type { Job } from "../../engine/state/cluster-state.ts";
 import type { CommandBody } from "../../engine/state/command.ts";
+import { bindFlow } from "../../engine/state/flows/bind-flow.ts";
 import { encodeSpec } from "../../engine/state/jobs/spec-codec.ts";
+import { specOf } from "../../engine/state/jobs/spec-of.ts";
 import { memoryBudget } from "../../engine/state/memory/memory-budget.ts";
 import {
   job,
@@ -30,6 +33,9 @@ const MIB = 1024 ** 2;
 /** Every server then has the smallest budget. */
 const TINY = { reservedMemoryBytes: 2 ** 40, smallestBudgetBytes: 400_000, runRecords: 10 };
 
+/** A job of this name never starts. */
+const WAITS = "waits";
+
 const NEW_WORKER = { role: "worker", storeId: "new" } as const;
 
 const range = (first: number, count: number) => Array.from({ length: count }, (_, i) => first + i);
@@ -42,6 +48,8 @@ const batch = (numbers: readonly number[], change: Partial<JobSpec> = {}): Comma
 /** One server of 512 MiB with the real API and duties. */
 class SmallCluster extends ApiCluster {
   readonly leader = new Leader(this, bunRandom());
+  /** The jobs that `pass` leaves unfinished. */
+  isSlow: (one: Job) => boolean = () => false;
 
   constructor(featureLevel = FEATURE_LEVEL) {
     super(featureLevel);
@@ -65,6 +73,7 @@ class SmallCluster extends ApiCluster {
     this.wait(millis);
     for (const _ of this.leader.turns());
     const assignments = [...this.state.ready(this.now)]
+      .filter((one) => !this.isSlow(one) && specOf(one.spec).name !== WAITS)
       .filter((one) => this.leader.memory?.mayStart(one))
       .map(({ id }) => ({ jobId: id, number: 1, nodeId: node(1), cause: "first" }) as const);
     if (assignments.length === 0) return;
@@ -162,6 +171,69 @@ test("the elements of a fast array wait for the deletion of earlier ones", () =>
   expect(mostUsed).toBeLessThan(1.1);
 });
 
+/** Waiting jobs bring the cluster above the share at which it deletes. */
+async function fillAndWait(nl: SmallCluster): Promise<void> {
+  for (const i of range(1, 3)) await nl.submit(batch(range(1_000 * i, 300), { name: WAITS }));
+  for (const _ of range(0, 6)) nl.pass(MINUTE);
+}
+
+test("a full queue deletes no element of a small array until the array has ended", async () => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+  nl.apply(batch([1, 2]));
+  nl.apply(batch([3], { array: { count: 5, maxParallel: 5, items: [], only: [] } }));
+  nl.isSlow = ({ links }) => links?.array === job(3) && links.index === 0;
+  const storedCount = () => range(0, 5).filter((index) => nl.state.element(job(3), index)).length;
+
+  await fillAndWait(nl);
+  expect([nl.state.jobs.has(job(1)), storedCount()]).toEqual([false, 5]);
+  nl.isSlow = () => false;
+  nl.pass(0);
+  nl.pass(MINUTE);
+  expect([nl.state.jobs.get(job(3))?.state, storedCount()]).toEqual(["completed", 5]);
+  for (const _ of range(0, 6)) nl.pass(MINUTE);
+
+  expect(storedCount()).toBe(0);
+});
+
+test("a full queue deletes no step of an unfinished flow, and arrays do not wait for that", async () => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+  const jobs = [1, 2].map((n) => ({ name: `s${n}`, jobId: job(n), spec: specWith({}) }));
+  const flow = bindFlow({ flowId: job(100), name: "flow", jobs });
+  assert(flow.ok, "the flow is valid");
+  nl.apply({ kind: "submit-flow", flow: flow.value, mayUseAll: false });
+  nl.apply(batch([3], { array: { count: 2, maxParallel: 2, items: [], only: [] } }));
+  nl.addSchedule("s", { keepRuns: 20 });
+  nl.isSlow = ({ id, links }) => id === job(2) || links?.array === job(3);
+
+  await fillAndWait(nl);
+  expect(nl.state.jobs.get(job(1))?.state).toBe("completed");
+  expect(nl.used).toBeGreaterThan(1);
+  nl.isSlow = ({ id }) => id === job(2);
+  nl.pass(MINUTE);
+
+  expect(nl.state.jobs.get(job(3))?.state).toBe("completed");
+});
+
+test("the kept runs of a removed schedule stay for the day in which it can return", async () => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+  nl.addSchedule("kept", { keepRuns: 20 });
+  nl.addSchedule("other", {});
+  for (const _ of range(0, 5)) nl.pass(MINUTE);
+  for (const name of ["kept", "other"])
+    nl.apply({ kind: "remove-schedule", name, mayChangeAny: true });
+  const sizes = () => nl.state.finishedJobs.groups().map(({ source, size }) => [source?.id, size]);
+
+  await fillAndWait(nl);
+  expect(sizes().filter(([, size]) => size !== 0)).toEqual([["kept", 5]]);
+  nl.pass(24 * 60 * MINUTE);
+  nl.pass(MINUTE);
+
+  expect(nl.state.counts.completed).toBe(0);
+});
+
 test("a cluster that is above its budget at the upgrade deletes nothing until it is confirmed", async () => {
   using _ = overrideLimits(TINY);
   const nl = new SmallCluster(OLDEST_LEVEL);
@@ -172,8 +244,11 @@ test("a cluster that is above its budget at the upgrade deletes nothing until it
   nl.pass(0);
   for (const _ of range(0, 5)) nl.pass(MINUTE);
   expect(nl.state.jobs.size).toBe(500);
+  const hint = () => nl.context.memory.reject(nl.state, 1);
   expect(await nl.submit(batch([501]))).toContain("memory budget");
+  expect(hint()).toMatchObject({ remedy: expect.stringMatching(/^run nl cluster confirm-budget/) });
   await confirmBudget(nl.context, ALICE, {});
+  expect(hint()).toMatchObject({ remedy: expect.stringMatching(/^try again in a few minutes/) });
   for (const _ of range(0, 10)) nl.pass(MINUTE);
 
   expect(nl.used).toBeWithin(0.8, 0.9);

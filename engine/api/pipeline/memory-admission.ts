@@ -1,7 +1,7 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { ClusterView, NodeRole } from "../../state/cluster-state.ts";
 import type { CommandBody, Rejection, SubmittedJob } from "../../state/command.ts";
-import { budgetRemedy, budgetText } from "../../state/memory/budget-text.ts";
+import { budgetText, rejectionRemedy } from "../../state/memory/budget-text.ts";
 import { BUDGET_SHARES, memoryBudget } from "../../state/memory/memory-budget.ts";
 import { SECRET } from "../../state/secrets/secret.ts";
 import { jobCost, RECORD_COSTS } from "../../state/store/record-costs.ts";
@@ -20,7 +20,7 @@ export class MemoryAdmission {
     const budget = bytes > 0 ? memoryBudget(view) : null;
     if (budget === null || view.storedBytes + this.#proposedBytes + bytes <= budget.bytes)
       return null;
-    const texts = { budget: budgetText(budget), remedy: budgetRemedy(view, budget) };
+    const texts = { budget: budgetText(budget), remedy: rejectionRemedy(view, budget) };
     return { kind: "over-budget", ...texts, isTemporary: this.#isFreeing() };
   }
 

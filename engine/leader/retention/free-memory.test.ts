@@ -136,6 +136,17 @@ describe("the memory budget", () => {
     expect(cluster.stored).toEqual([1, 2, ...range(9, 20)]);
   });
 
+  test("needs no new confirmation after a budget that was larger for a moment, as in a reboot", () => {
+    const cluster = new Servers(SMALL);
+    cluster.finish(range(1, 14));
+    for (const number of [1, 2, 3]) cluster.resize(number, AMPLE);
+    cluster.finish([15]);
+
+    cluster.resize(3, SMALL);
+
+    expect(cluster.stored).toEqual(range(2, 15));
+  });
+
   test("needs a new confirmation if the servers grow and then shrink again", () => {
     const cluster = new Servers(SMALL);
     cluster.finish(range(1, 5));

@@ -15,6 +15,7 @@ import { jobCost, RECORD_COSTS } from "../../state/store/record-costs.ts";
 import type { Leadership } from "../leadership.ts";
 import { evictionOrder } from "./eviction-order.ts";
 import { JOBS_PER_ENTRY_MAX } from "./expiry-pass.ts";
+import { unusedTest } from "./unused-jobs.ts";
 import { wholeRun } from "./whole-run.ts";
 
 /** Most clusters stay below this share of their budget, and so never need the record. */
@@ -76,7 +77,7 @@ export class FreeMemory {
     if (budget === null || view.featureLevel < MEMORY_BUDGET_LEVEL) return null;
     if (budget.bytes !== this.#fittedBytes) this.#fittedBytes = 0;
     const confirmed = confirmedBytes(view);
-    if (budget.bytes > (confirmed ?? Infinity)) return { kind: "confirm", budget };
+    if (mayRaise(view, budget, confirmed)) return { kind: "confirm", budget };
     const isAbove = excessBytes(view, budget) > 0;
     if (isConfirmed(view, budget)) return isAbove ? { kind: "delete", budget } : null;
     if (!isAbove) this.#fittedBytes = budget.bytes;
@@ -88,7 +89,7 @@ export class FreeMemory {
     const { replica, settings } = this.#leadership.options;
     const step = this.#nextStep();
     const didWait = this.#willFree;
-    this.#willFree = step?.kind === "delete" && hasUnneededJob(replica.view);
+    this.#willFree = step?.kind === "delete" && hasUnusedJob(replica.view, step.budget);
     if (didWait) this.#hooks.onRelease();
     if (step === null) {
       this.#isActive = false;
@@ -117,15 +118,16 @@ export class FreeMemory {
       (BUDGET_SHARES.tombstones * budget.bytes) / RECORD_COSTS.tombstone,
     );
     const endedBy = this.#hooks.endedBy();
-    const jobIds = endedBy === 0 ? [] : this.#choose(excessBytes(view, budget), endedBy);
+    const jobIds = endedBy === 0 ? [] : this.#choose(budget, endedBy);
     if (jobIds.length === 0 && view.expiredCount <= tombstonesMax) return null;
     return { kind: "collect-jobs", jobIds, rule: "room", tombstonesMax };
   }
 
-  /** Spares what a schedule keeps, and the inputs of unfinished jobs. */
-  #choose(bytes: number, endedBy: Index): readonly JobId[] {
+  /** Spares what a schedule keeps, and what unfinished work uses. */
+  #choose(budget: MemoryBudget, endedBy: Index): readonly JobId[] {
     const { replica, settings } = this.#leadership.options;
     const { view } = replica;
+    const bytes = excessBytes(view, budget);
     const input = { view, now: replica.time(), settings };
     const deletable = (source: JobSource): Iterable<Job> => {
       const isKept = view.upward.keptTest(input, source);
@@ -133,10 +135,9 @@ export class FreeMemory {
     };
     const groups = view.finishedJobs
       .groups()
-      .filter(({ source }) => !view.upward.keepsEveryJob(view, source))
+      .filter(({ source }) => !view.upward.keepsEveryJob(input, source))
       .map((group) => ({ ...group, items: () => deletable(group.source) }));
-    const isFree = (job: Job): boolean =>
-      job.updatedIndex <= endedBy && view.neededBy(job) === null;
+    const isFree = unusedTest(view, budget, endedBy);
     const ids = new Set<JobId>();
     let freed = 0;
     for (const job of evictionOrder<Job>(view, { groups, sizeOf: () => 1, jobOf: (one) => one })) {
@@ -151,8 +152,15 @@ export class FreeMemory {
   }
 }
 
+/**
+ * Only a state that has grown proves a larger budget. After a reboot, the budget is larger until all
+ * servers of the machine have registered.
+ */
+const mayRaise = (view: ClusterView, budget: MemoryBudget, confirmed = Infinity): boolean =>
+  budget.bytes > confirmed && view.storedBytes > BUDGET_SHARES.outgrown * confirmed;
+
 const hasJobs = (body: CommandBody | null): boolean =>
   body?.kind === "collect-jobs" && body.jobIds.length > 0;
 
-const hasUnneededJob = (view: ClusterView): boolean =>
-  view.finishedJobs.of(null).some((job) => view.neededBy(job) === null);
+const hasUnusedJob = (view: ClusterView, budget: MemoryBudget): boolean =>
+  view.finishedJobs.of(null).some(unusedTest(view, budget, Infinity));

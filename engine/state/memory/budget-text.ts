@@ -11,7 +11,14 @@ import {
 export const budgetText = ({ bytes, nodeId, serverBytes }: MemoryBudget): string =>
   `memory budget of ${formatBytes(bytes)} (server ${nodeId} has ${formatBytes(serverBytes)})`;
 
-export function budgetRemedy(view: ClusterView, budget: MemoryBudget): string {
+/** For a rejection. Finished jobs may fill the budget only because they are still too new to delete. */
+export function rejectionRemedy(view: ClusterView, budget: MemoryBudget): string {
+  const remedy = budgetRemedy(view, budget);
+  if (awaitsOperator(view, budget)) return remedy;
+  return `try again in a few minutes, when nl has deleted finished jobs; if that is not enough, ${remedy}`;
+}
+
+function budgetRemedy(view: ClusterView, budget: MemoryBudget): string {
   const action = awaitsOperator(view, budget)
     ? "run nl cluster confirm-budget to let nl delete finished jobs"
     : "cancel waiting jobs, lower the keep of schedules";

@@ -16,11 +16,14 @@ export type MemoryBudget = {
 
 /** The fractions of the budget at which each measure begins. Submissions are rejected at 1. */
 export const BUDGET_SHARES = {
+  smallArray: 0.1,
   tombstones: 0.25,
   schedules: 0.75,
   workers: 0.75,
   warning: 0.8,
   deletion: 0.9,
+  /** Beyond what submissions and a few scheduled runs can reach. */
+  outgrown: 1.1,
 } as const;
 
 /** The heap doubles between collections, and a follower holds two states while it loads a snapshot. */

@@ -1,11 +1,12 @@
 import type { UnixMillis } from "../../../model/ids.ts";
 import { LIMITS } from "../../../model/limits.ts";
-import type { ClusterView, Job } from "../../../state/cluster-state.ts";
+import type { Job } from "../../../state/cluster-state.ts";
 import type { JobSource } from "../../../state/jobs/job-source.ts";
 import type { RetentionInput, RetentionRule } from "../../../state/jobs/retention.ts";
 import { finishTime, mayExpire } from "../../../state/lineage/retention.ts";
+import { SCHEDULE_CHANGE } from "../changes/schedule-change.ts";
 import { hasEmptyRuns } from "../runs/read-runs.ts";
-import { historyOf } from "../runs/run-history.ts";
+import { historyId, historyOf } from "../runs/run-history.ts";
 import type { Schedule } from "../schedule.ts";
 import {
   hasKeep,
@@ -69,8 +70,13 @@ export function keptTest(input: RuleInput, source: JobSource): (job: Job) => boo
     (!isIdle(timeOf(job)) && (rule?.hasExpired(job) === false || unfinished.has(timeOf(job))));
 }
 
-/** Empty runs have the cluster's period, also with `keep`. */
-export function keepsEveryJob(view: ClusterView, source: JobSource): boolean {
+/** Empty runs have the cluster's period, also with `keep`. A schedule that was just removed may return. */
+export function keepsEveryJob(input: RuleInput, source: JobSource): boolean {
+  const { view } = input;
+  if (source !== null && isJustRemoved(input, source)) {
+    const removed = view.index(SCHEDULE_CHANGE).of(historyId(source)).at(-1)?.before;
+    return removed === undefined || hasKeep(removed);
+  }
   const schedule = keepingSchedule(view, source);
   return schedule !== undefined && hasKeep(schedule) && !hasEmptyRuns(view, schedule);
 }
