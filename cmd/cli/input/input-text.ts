@@ -7,4 +7,4 @@ import { escapeBytes } from "../../../engine/lib/text/escaped-bytes.ts";
  * restored in the body of a batch script.
  */
 export const inputText = (bytes: Uint8Array): string =>
-  isText(bytes) ? decodeText(bytes) : escapeBytes(bytes);
+  isText(bytes) ? decodeText(bytes) : escapeBytes(bytes).replace(/^\uFEFF/, "");

@@ -40,6 +40,12 @@ test("accepts a real replacement character, and any bytes in a comment", async (
   expect(await stderrOf(script)).toContain("nl up");
 });
 
+test("a byte order mark is removed although a comment is not UTF-8", () => {
+  const bytes = Buffer.from("\xef\xbb\xbf#!/bin/sh\n# caf\xe9\n", "latin1");
+
+  expect(inputText(bytes)).toBe("#!/bin/sh\n# caf\udce9\n");
+});
+
 test("the body of a batch script arrives byte for byte", () => {
   const head = Buffer.from("#!/bin/sh\n#SBATCH -J a\necho é 🙂 \uFFFD ");
   const bytes = Buffer.concat([head, Buffer.from([0xe9, 0x20, 0xed, 0xa0, 0x80, 0xf0, 0x9f])]);
