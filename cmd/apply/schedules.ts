@@ -22,7 +22,7 @@ export const schedules: Section = {
   noun: "schedule",
   limits: { cluster: LIMITS.schedules, user: USER_LIMITS.schedules },
   read: async (name, value, reading) => {
-    const { readSchedule } = await import("../../engine/schedules/documents-parser.ts");
+    const { readSchedule } = await import("../../engine/schedules/documents-reader.ts");
     const read = await readSchedule(name, value, reading);
     if (!read.ok) return read;
     return (await rejectDependencies(read.value)) ?? ok(desiredFor(read.value));

@@ -2,7 +2,7 @@ import { statSync } from "node:fs";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { JOB_PARTS } from "../../engine/documents/flows/each-job.ts";
 import { orNull } from "../../engine/lib/result.ts";
-import type { RunDocument } from "../../engine/schedules/documents-parser.ts";
+import type { RunDocument } from "../../engine/schedules/documents-reader.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
@@ -57,7 +57,7 @@ async function readSource(
   context: CommandContext<FlowRunArgs>,
   values: { readonly given: Earlier["parameters"]; readonly kept?: Earlier["parameters"] },
 ): Promise<FlowFile> {
-  const { readRun } = await import("../../engine/schedules/documents-parser.ts");
+  const { readRun } = await import("../../engine/schedules/documents-reader.ts");
   const { value, written } = document;
   const options = { ...values, written, find: clusterTemplates(context) };
   const run = await withAllErrors(value, async (one) =>
@@ -85,7 +85,7 @@ async function fileSource(
   flow: string,
 ): Promise<Source> {
   const { hasSchedules, selectSchedule } = await import(
-    "../../engine/schedules/documents-parser.ts"
+    "../../engine/schedules/documents-reader.ts"
   );
   const where = inputName(file);
   if (orNull(() => statSync(file).isDirectory())) {

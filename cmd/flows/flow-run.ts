@@ -51,8 +51,8 @@ export const flowRun = command({
     const [onlyStep] = stepFlag("only", args.only);
     const file = await readFlowFile(context);
     const { name, description, jobs, uploads } = file;
-    const { scheduledTime } = await import("../../engine/schedules/documents-parser.ts");
-    const { withInheritedTimes } = await import("../../engine/schedules/documents-parser.ts");
+    const { scheduledTime } = await import("../../engine/schedules/documents-reader.ts");
+    const { withInheritedTimes } = await import("../../engine/schedules/documents-reader.ts");
     const timed = await withInheritedTimes(file, file.whole, (needed) =>
       withClient(context, (client) => client.getSchedule(needed)),
     );

@@ -2,7 +2,6 @@ import { accessSync, constants, readdirSync, statSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { NodeId } from "../../engine/model/ids.ts";
-import { createCluster } from "../../engine/node/create-cluster.ts";
 import type { RestoreSource } from "../../engine/node/restore-cluster.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
@@ -78,6 +77,8 @@ async function create(options: Creation, nodes: readonly LocalNode[]): Promise<L
     ...(driver === null ? {} : { driver }),
   });
   await mkdir(dirname(root), { recursive: true });
+  // It loads the state machine, which starting an existing cluster does not need.
+  const { createCluster } = await import("../../engine/node/create-cluster.ts");
   const clusterId = orFail(
     await createCluster({
       directory: root,

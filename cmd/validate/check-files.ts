@@ -1,7 +1,7 @@
 import { warningTexts } from "../../engine/documents/checks.ts";
 import type { FindTemplate } from "../../engine/documents/templates/typed-jobs.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
-import { lintWarnings } from "../../engine/schedules/documents-parser.ts";
+import { lintWarnings } from "../../engine/schedules/documents-reader.ts";
 import { type NamedResource, subjectOf } from "../apply/desired-resource.ts";
 import { desiredSet } from "../apply/desired-set.ts";
 import { type FileDocument, type InputFile, inputFiles } from "../apply/input-files.ts";

@@ -283,6 +283,7 @@ export const ARRAY_COUNT_MAX = 100_000;
 export const DEPENDENCIES_MAX = 256;
 /** All jobs of a flow are submitted in one log entry. */
 export const FLOW_JOBS_MAX = 256;
+export const SCHEDULE_JOBS_MAX = 100;
 /** A result up to this size is also passed in the environment. */
 export const RESULT_VARIABLE_BYTES_MAX = 64 * 1024;
 /** A result up to this size can be parsed at once without blocking a node for long. */

@@ -1,6 +1,6 @@
 import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { FLOW_JOBS_MAX } from "../../model/job-spec.ts";
+import { FLOW_JOBS_MAX, SCHEDULE_JOBS_MAX } from "../../model/job-spec.ts";
 import type { Fields, Written } from "../document-error.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { fixedFieldError } from "../templates/fixed-fields.ts";
@@ -82,8 +82,6 @@ export async function expandFlow(
     locate: (error) => ({ ...error, field: fieldOrigin(document, error.field) }),
   });
 }
-
-export const SCHEDULE_JOBS_MAX = 100;
 
 /** Checked before the steps are expanded, which takes time for each. */
 function stepCountError(document: Fields, noun: FlowReading["noun"]): SpecError | null {

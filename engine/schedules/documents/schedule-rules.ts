@@ -1,10 +1,10 @@
 import { cronError } from "../../calendar/cron-error.ts";
 import { nextCronTime } from "../../calendar/cron-times.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
-import { SCHEDULE_JOBS_MAX } from "../../documents/flows/expand-flow.ts";
 import { type SpecError, specError } from "../../documents/jobs/spec-error.ts";
 import { cronExpressions } from "../../lib/time/cron-list.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { SCHEDULE_JOBS_MAX } from "../../model/job-spec.ts";
 import { nextInstants } from "../calendar/instants.ts";
 import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../model/schedule.ts";
 import { checkScheduleCarry } from "./schedule-carry.ts";
