@@ -108,15 +108,24 @@ describe("documents", () => {
 
 const NOTES_WORDS_MAX = 1_500;
 
-test(`the notes of each release after 1.2.0 have at most ${NOTES_WORDS_MAX} words of prose`, () => {
-  const [newer = ""] = read("CHANGELOG.md").split(/^## 1\.2\.0 /m);
-  const sections = newer.split(/^## /m).slice(1);
+test(`the notes of each release have at most ${NOTES_WORDS_MAX} words`, () => {
+  const sections = read("CHANGELOG.md").split(/^## /m).slice(1);
 
-  // Every break needs its row, so the table of breaks has no limit.
-  const counts = sections.map((text) => text.replace(/^\|.*/gm, "").split(/\s+/).length);
+  const counts = sections.map((text) => text.split(/\s+/).length);
 
   expect(counts).not.toEqual([]);
   expect(Math.max(...counts)).toBeLessThanOrEqual(NOTES_WORDS_MAX);
+});
+
+test("the changelog leads to the table of breaks, in which every row has an upgrade step", () => {
+  const [, breaks = ""] = read("cmd/help/upgrades.md").split("\n## Breaking changes\n");
+
+  const rows = breaks.match(/^\| .*/gm) ?? [];
+
+  expect(read("CHANGELOG.md")).toContain("(cmd/help/upgrades.md#breaking-changes)");
+  expect(read("CHANGELOG.md")).not.toContain("| What changes |");
+  expect(rows).not.toEqual([]);
+  expect(rows.filter((row) => !/^\| \S.* \| \S.* \| \S.* \|$/.test(row))).toEqual([]);
 });
 
 /** Retired words, with the standard term to use instead. */
