@@ -54,5 +54,13 @@ async function fetchOutputs(
     const chunks = includedOutput(element);
     if (chunks !== undefined) outputs.set(element.job?.id ?? "", chunks);
   }
-  return outputs;
+  // A server tells anyone that an element is silent, so only output proves the right to read.
+  const [first = ""] = outputs.keys();
+  const needsCheck = first !== "" && outputs.values().every((chunks) => chunks.length === 0);
+  return needsCheck && !(await isReadable(client, first, signal)) ? new Map() : outputs;
+}
+
+async function isReadable(client: Reader, jobId: string, signal: AbortSignal): Promise<boolean> {
+  const chunks = await Array.fromAsync(client.readOutput({ jobId }, signal));
+  return chunks.every((chunk) => chunk.ok);
 }

@@ -255,3 +255,31 @@ describe("the elements of an array", () => {
     },
   );
 });
+
+test.each([
+  { isDenied: true, texts: ["denied", "denied", "denied"], reads: 4 },
+  { isDenied: false, texts: [], reads: 1 },
+])("a batch of silent elements does not hide a denial: %j", async ({ isDenied, ...expected }) => {
+  const jobs = ["e0", "e1", "e2"].map((id, arrayIndex) =>
+    Job.fromPartial({ id, array: "a", arrayIndex, finishedAt: 1, state: "completed" }),
+  );
+  const seen = { texts: [] as string[], reads: 0 };
+  const readOutput = batchedOutputs(
+    {
+      async *readOutput() {
+        seen.reads += 1;
+        if (isDenied) yield err(nlError("forbidden", "denied"));
+      },
+      waitElements: async () =>
+        ok(WaitElementsResponse.fromPartial({ elements: jobs.map((job) => ({ job })) })),
+    },
+    jobs,
+  );
+
+  for (const { id: jobId } of jobs) {
+    for await (const chunk of readOutput({ jobId }, new AbortController().signal))
+      seen.texts.push(chunk.ok ? `${chunk.value.data}` : chunk.error.message);
+  }
+
+  expect(seen).toEqual({ texts: [...expected.texts], reads: expected.reads });
+});
