@@ -7,6 +7,7 @@ import { internalError } from "../grpc/status.ts";
 import { ROUTES } from "../operations/registry.ts";
 import { nodeCaller } from "../pipeline/caller.ts";
 import { noLeader } from "../pipeline/errors.ts";
+import { answerHead } from "./answer-head.ts";
 import { rejectLongUrl } from "./header-limits.ts";
 import { DEADLINE_MILLIS, identify, requestTraceId, type WebCaller } from "./identify.ts";
 import { rejectInvalidUtf8 } from "./input.ts";
@@ -80,7 +81,9 @@ export function createWebApp(deps: WebDeps): WebApp {
     // A proxy connects over loopback too, and nothing reliably tells its requests from local ones.
     const trusted = { ...arrival, identified, onLoopback: onLoopback && proxyUrl === null };
     const response =
-      rejection === null ? await app.fetch(request, trusted) : problemResponse(rejection);
+      rejection === null
+        ? await answerHead(request, (one) => app.fetch(one, trusted))
+        : problemResponse(rejection);
     // The pipeline audits the callers that it knows.
     const code = isIdentified ? undefined : DENIALS.get(response.status);
     if (code !== undefined) deps.onDenied({ path: "HTTP", code, traceId: requestTraceId(request) });
