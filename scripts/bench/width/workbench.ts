@@ -68,7 +68,9 @@ export class Workbench {
       await bench.shell(`nl ${words.join(" ")} >out`);
       return readFileSync(join(bench.#directory, "out"), "utf8").trim();
     };
-    bench.#env["NL_URL"] = JSON.parse(await printed("status", "-o", "json")).webAddress;
+    // The leader, which also has the rows' data. Another node would relay the calls of one build only.
+    const first = await printed("status", "--addr", cluster.addresses[0] ?? "", "-o", "json");
+    bench.#env["NL_URL"] = JSON.parse(first).webAddress;
     bench.#env["NL_TOKEN"] = await printed("token", "create");
     return bench;
   }
