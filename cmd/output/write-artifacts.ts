@@ -12,10 +12,11 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { ArtifactPiece } from "../../engine/client/client.ts";
-import type { Result } from "../../engine/lib/result.ts";
+import { orNull, type Result } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
+import { compileAsUsual } from "../cli/process/jit-policy.ts";
 import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { type Entry, setTime, writeEntries } from "./write-entries.ts";
@@ -35,6 +36,7 @@ type Chunks = AsyncIterable<Result<ArtifactPiece, NlError>>;
 /** `count` is the number of files, links and directories, with the links that were omitted. */
 type Written = { readonly count: number; readonly isWhole: boolean };
 
+const MANY_FILES = 100;
 const STORE_THE_FILE = "in the job, delete the link, or store its file with cp -L";
 
 /** Writes the files of one job, and returns the exit code. */
@@ -90,6 +92,7 @@ async function writeRegularFiles(chunks: Chunks, wanted: Wanted): Promise<number
         if (wanted.target === "-" && count > 0) throw notOneFile(wanted.path);
         file = openFile(chunk, wanted);
         count += 1;
+        if (count === MANY_FILES) compileAsUsual();
       }
       file?.write(chunk.data);
     }
@@ -162,14 +165,7 @@ class WrittenFile {
     this.#chunk = chunk;
     this.#path = path;
     this.#part = partPath(path);
-    mkdirSync(dirname(path), { recursive: true });
-    // An interrupted copy has left it, or it is a link that an earlier copy created.
-    rmSync(this.#part, { force: true });
-    this.#file = openSync(
-      this.#part,
-      "wx",
-      (chunk.mode ?? (chunk.executable ? 0o777 : 0o666)) & 0o777,
-    );
+    this.#file = createPart(this.#part, (chunk.mode ?? (chunk.executable ? 0o777 : 0o666)) & 0o777);
     this.#inode = fstatSync(this.#file, { bigint: true }).ino;
   }
 
@@ -196,6 +192,17 @@ class WrittenFile {
   }
 }
 
+/** Never writes to an existing file, or through a link. Most files need only the first call. */
+function createPart(path: string, mode: number): number {
+  const create = (): number => openSync(path, "wx", mode);
+  const file = orNull(create);
+  if (file !== null) return file;
+  mkdirSync(dirname(path), { recursive: true });
+  // An interrupted copy has left it, or it is a link that an earlier copy created.
+  rmSync(path, { force: true });
+  return create();
+}
+
 const NAME_BYTES_MAX = 255;
 
 /** Each copy uses the same name, so that the next one replaces what an interrupted one has left. */
@@ -212,9 +219,10 @@ export function destinationOf(
 ): string {
   // Paths come from another machine and are not trusted.
   if (found.split("/").includes("..")) throw unsafePath(found);
-  const isDirectory = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true;
-  if (found === path)
+  if (found === path) {
+    const isDirectory = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true;
     return isDirectory || target.endsWith("/") ? join(target, basename(path)) : target;
+  }
   const above = path === "" ? "" : dirname(path);
   return join(target, above === "" || above === "." ? found : found.slice(above.length));
 }

@@ -15,3 +15,6 @@ export async function compileLate({ meta = {} }: CommandDef): Promise<void> {
   const { name = "" } = await resolve(meta);
   if (!LONG_LIVED.has(name)) Bun.unsafe.setJITPolicy(THRESHOLD_SCALE);
 }
+
+/** For a command that begins a loop over very many items, in which compiled code does repay. */
+export const compileAsUsual = (): void => Bun.unsafe.setJITPolicy(1);

@@ -6,6 +6,7 @@ import { versioned } from "../../../engine/records/versioned.ts";
 import { formatCount } from "../../../engine/ui/view/format.ts";
 import { interruptible } from "../../cli/input/wait-timeout.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
+import { compileAsUsual } from "../../cli/process/jit-policy.ts";
 import { EXIT_FAILED, EXIT_PARTLY_FAILED, reportError } from "../../cli/report-error.ts";
 import type { World } from "../../cli/world.ts";
 import { isJsonFormat } from "../../print/print.ts";
@@ -41,6 +42,7 @@ export const submitLines = (client: Submitter, options: Options): Promise<number
 type Submitter = Pick<Client, "submitJobs">;
 
 async function submitAll(client: Submitter, options: Options): Promise<number> {
+  compileAsUsual();
   const submitting = new Submitting(client, options);
   let batch: Line[] = [];
   for await (const { number, text } of options.source.lines()) {
