@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { closeSync, openSync, readSync } from "node:fs";
 import { constants, type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -11,7 +11,8 @@ import { ARTIFACTS_PACK, type IndexedFile } from "./artifact-index.ts";
 export const FILES_PER_TURN = 128;
 
 /** Handing a call for such a file to another thread would cost several times as much as the call. */
-export const fitsOneBlock = ({ sizeBytes }: IndexedFile): boolean => sizeBytes <= BLOCK_BYTES;
+export const fitsOneBlock = ({ sizeBytes }: Pick<IndexedFile, "sizeBytes">): boolean =>
+  sizeBytes <= BLOCK_BYTES;
 
 /**
  * Reads the artifacts of one output directory before, while and after `packArtifacts` moves them:
@@ -22,6 +23,8 @@ export class ArtifactContents implements AsyncDisposable {
   #handle: FileHandle | null;
   #pack: PackReader | null = null;
   #smallReads = 0;
+  /** The file of the last small read, which the next one often shares. `fd` is null if it is missing. */
+  #small: { readonly file: string; readonly fd: number | null } | null = null;
 
   private constructor(directory: string, handle: FileHandle | null) {
     this.#directory = directory;
@@ -36,11 +39,10 @@ export class ArtifactContents implements AsyncDisposable {
 
   /** Throws if the bytes are in neither the file nor the pack. */
   async read(artifact: IndexedFile, offset: number, length: number): Promise<Buffer> {
-    const path = join(this.#directory, artifact.file);
     if (fitsOneBlock(artifact) && ++this.#smallReads % FILES_PER_TURN === 0) await setImmediate();
     const left = fitsOneBlock(artifact)
-      ? readSmall(path).subarray(offset, offset + length)
-      : await readLeft(path, offset, length);
+      ? this.#readSmall(artifact, offset, length)
+      : await readLeft(join(this.#directory, artifact.file), offset, length);
     if (left.length === length) return left;
     try {
       const pack = await this.#openPack();
@@ -54,7 +56,24 @@ export class ArtifactContents implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#closeSmall();
     await this.#handle?.close();
+  }
+
+  /** Such a file is removed, and never truncated, so no read races with a truncation. */
+  #readSmall({ file, sharedAt = 0 }: IndexedFile, offset: number, length: number): Buffer {
+    if (this.#small?.file !== file) {
+      this.#closeSmall();
+      this.#small = { file, fd: unlessMissing(() => openSync(join(this.#directory, file), "r")) };
+    }
+    const [{ fd }, bytes] = [this.#small, Buffer.allocUnsafe(length)];
+    return bytes.subarray(0, fd === null ? 0 : readSync(fd, bytes, 0, length, sharedAt + offset));
+  }
+
+  #closeSmall(): void {
+    const fd = this.#small?.fd ?? null;
+    this.#small = null;
+    if (fd !== null) closeSync(fd);
   }
 
   /** The pack has its final size before any file is shortened. */
@@ -90,7 +109,3 @@ async function readLeft(path: string, offset: number, length: number): Promise<B
   const { size } = await handle.stat();
   return bytes.subarray(0, Math.max(0, size - offset));
 }
-
-/** A file of one block is removed, and never truncated, so no read races with a truncation. */
-const readSmall = (path: string): Buffer =>
-  unlessMissing(() => readFileSync(path)) ?? Buffer.alloc(0);

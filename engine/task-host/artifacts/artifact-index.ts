@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { PackedFile } from "../../blobs/formats/files-pack.ts";
 import { tryParseJson } from "../../lib/text/try-parse-json.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import type { ArtifactChunk } from "../../platform/artifact-reader.ts";
@@ -15,11 +16,17 @@ export const ENTRIES_INDEX = "entries.json";
 /** The pack into which the agent moves the files. */
 export const ARTIFACTS_PACK = "artifacts.pack";
 
-/** `file` is the name under which a regular file is stored. */
-export type ArtifactFile = Omit<ArtifactChunk, "offset" | "data"> & { readonly file: string };
+/** `file` has the bytes of a regular file. If it has those of several, they begin at `sharedAt`. */
+export type StoredAt = { readonly file: string; readonly sharedAt?: number };
+
+export type ArtifactFile = Omit<ArtifactChunk, "offset" | "data"> & StoredAt;
 
 /** `position` is that of its first byte in the content of the pack. */
 export type IndexedFile = ArtifactFile & { readonly position: number };
+
+/** What the index of a pack records. */
+export const asPacked = ({ file: _file, sharedAt: _at, ...packed }: IndexedFile): PackedFile =>
+  packed;
 
 export const hasArtifacts = (directory: string): boolean =>
   existsSync(join(directory, ARTIFACTS_INDEX));

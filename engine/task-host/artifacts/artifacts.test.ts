@@ -3,6 +3,7 @@ import {
   linkSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -208,6 +209,25 @@ test.each([
 
   expect(collected).toMatchObject({ failure, note: expect.stringContaining(words) });
   expect(Object.keys(await kept())).toEqual(["small"]);
+});
+
+test("many small artifacts share a file, and a large one has its own", async () => {
+  const spec = specOf({ artifacts: ["*"] });
+  const names = Array.from({ length: 100 }, (_, at) => `${at}`);
+  const others = { empty: "", large: "x".repeat(70_000) };
+  leave(
+    spec,
+    names.map((name) => `/work/${name}`),
+  );
+  for (const [name, text] of Object.entries(others))
+    writeFileSync(join(directory, "artifacts-work", name), text);
+
+  expect(await collect(spec)).toBe("");
+
+  const stored = readdirSync(join(directory, "output")).filter((name) => /^artifact-/.test(name));
+  expect(stored).toHaveLength(10);
+  const small = Object.fromEntries(names.map((name) => [name, `/work/${name}`]));
+  expect(await kept()).toEqual({ ...small, ...others });
 });
 
 test("too many artifacts are a failure, and so is a name that is not UTF-8", async () => {

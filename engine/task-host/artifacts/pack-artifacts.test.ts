@@ -16,9 +16,10 @@ import { join } from "node:path";
 import { packFiles } from "../../blobs/formats/files-pack.ts";
 import { blobHash } from "../../model/blobs/blob-id.ts";
 import { ArtifactContents } from "./artifact-contents.ts";
-import { ARTIFACTS_INDEX } from "./artifact-index.ts";
+import { ARTIFACTS_INDEX, ARTIFACTS_PACK } from "./artifact-index.ts";
 import { packArtifacts, STEP_BYTES } from "./pack-artifacts.ts";
 import { readArtifacts } from "./read-artifacts.ts";
+import { SharedFiles } from "./shared-files.ts";
 
 const ALL = { path: "", list: false };
 const RANDOM = randomBytes(3 * STEP_BYTES);
@@ -55,6 +56,22 @@ async function leave(sizes: readonly number[]) {
     packHashes.get(sizes.join()) ??
     hash(await Array.fromAsync(packFiles("a.1", readArtifacts(directory, ALL))));
   packHashes.set(sizes.join(), pack);
+  return { contents: checksum(contents), pack };
+}
+
+/** Small files of two steps, in shared files. The first is empty, and the last is out of order. */
+async function leaveShared() {
+  const contents = Array.from({ length: 100 }, (_, i) => RANDOM.subarray(i, i + (i && 60_000)));
+  const shared = new SharedFiles(directory);
+  const index = [...contents.keys()].map((at) => {
+    const i = (at + 99) % 100;
+    const content = contents[i] as Buffer;
+    const head = { path: `f${100 + i}`, executable: false, sizeBytes: content.length };
+    return { ...head, ...shared.add(content, `artifact-${at}`) };
+  });
+  shared.flush();
+  writeFileSync(join(directory, ARTIFACTS_INDEX), JSON.stringify(index));
+  const pack = hash(await Array.fromAsync(packFiles("a.1", readArtifacts(directory, ALL))));
   return { contents: checksum(contents), pack };
 }
 
@@ -120,6 +137,36 @@ test.each([0, 1, 2, 3])("nothing is lost if step %d does not reach the disk", as
 
   expect(await read()).toBe(expected.contents);
   expect(blobHash((await packArtifacts(directory, "a.1")).id)).toBe(expected.pack);
+});
+
+test.each([0, 1])("shared files outlast step %d if it does not reach the disk", async (failing) => {
+  const expected = await leaveShared();
+  let step = 0;
+  await onSync(async (pack) => {
+    if (step++ !== failing) return;
+    await pack.write(
+      Buffer.alloc(STEP_BYTES / 4),
+      0,
+      STEP_BYTES / 4,
+      (1 - failing) * STEP_BYTES + 2_000,
+    );
+    throw new Error("no space left on device");
+  });
+
+  await expect(packArtifacts(directory, "a.1")).rejects.toThrow("no space");
+
+  expect(await read()).toBe(expected.contents);
+  expect(readdirSync(directory).includes("artifact-91")).toBe(failing === 0);
+  expect(blobHash((await packArtifacts(directory, "a.1")).id)).toBe(expected.pack);
+  expect(readdirSync(directory).sort()).toEqual([ARTIFACTS_INDEX, ARTIFACTS_PACK]);
+  expect(await read()).toBe(expected.contents);
+});
+
+test("a shared file that was cut is not stored", async () => {
+  await leaveShared();
+  truncateSync(join(directory, "artifact-0"), 100_000);
+
+  await expect(packArtifacts(directory, "a.1")).rejects.toThrow("truncated");
 });
 
 test("a read that fails during a sync is reported after that step has been moved", async () => {

@@ -17,7 +17,7 @@ import type { BlobFile } from "../../platform/artifact-reader.ts";
 import { requireSpareSpace } from "../../storage/disk/failed-writes.ts";
 import { writeAll } from "../../storage/small-files/write-all.ts";
 import { ArtifactContents, FILES_PER_TURN, fitsOneBlock, readAt } from "./artifact-contents.ts";
-import { ARTIFACTS_PACK, type IndexedFile, readIndex } from "./artifact-index.ts";
+import { ARTIFACTS_PACK, asPacked, type IndexedFile, readIndex } from "./artifact-index.ts";
 
 /** How much content is on the disk twice at a time. Each step costs one sync. */
 export const STEP_BYTES = 64 * BLOCK_BYTES;
@@ -25,8 +25,8 @@ export const STEP_BYTES = 64 * BLOCK_BYTES;
 /** A range of one file. */
 type Part = { readonly artifact: IndexedFile; readonly from: number; readonly to: number };
 
-/** The parts that begin at `start` in the content, and their bytes as the pack stores them. */
-type Step = { readonly start: number; readonly parts: readonly Part[]; readonly stored: Buffer };
+/** The bytes that begin at `start` in the content as the pack stores them, and what they make obsolete. */
+type Step = { readonly start: number; readonly cuts: readonly Part[]; readonly stored: Buffer };
 
 /**
  * Moves the artifacts of an output directory into one pack in that directory (ADR-0043). The pack is
@@ -40,10 +40,8 @@ export async function packArtifacts(
 ): Promise<BlobFile> {
   const artifacts = await readIndex(directory);
   const contentBytes = artifacts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  const trailer = filesTrailer(
-    owner,
-    artifacts.map(({ file: _name, ...packed }) => packed),
-  );
+  const trailer = filesTrailer(owner, artifacts.map(asPacked));
+  const firsts = firstOfEachFile(artifacts);
   const path = join(directory, ARTIFACTS_PACK);
   await using pack = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
   await using parent = await open(directory, "r");
@@ -59,13 +57,21 @@ export async function packArtifacts(
         bytes.push(await contents.read(artifact, from, to - from));
       }
       if (start === lastStart) bytes.push(trailer);
-      yield { start, parts, stored: withChecksums(joinBytes(bytes)) };
+      const cuts = parts.filter(({ artifact }) => firsts.has(artifact));
+      yield { start, cuts, stored: withChecksums(joinBytes(bytes)) };
       onProgress();
     }
   }
   await moveSteps(directory, pack, pendingSteps());
   const sizeBytes = storedOffset(contentBytes + trailer.length);
   return { id: packBlob(await verifiedHash(pack, sizeBytes, onProgress)), sizeBytes, path };
+}
+
+/** A shared file is removed with its first bytes in the pack, which are moved last. */
+function firstOfEachFile(artifacts: readonly IndexedFile[]): ReadonlySet<IndexedFile> {
+  const firsts = new Map<string, IndexedFile>();
+  for (const one of artifacts) if (one.sizeBytes > 0) firsts.getOrInsert(one.file, one);
+  return new Set(firsts.values());
 }
 
 /** The next step is read while the disk syncs this one. Cutting off a step leaves earlier bytes alone. */
@@ -75,10 +81,10 @@ async function moveSteps(
   steps: AsyncIterator<Step>,
 ): Promise<void> {
   for (let next = await steps.next(); !next.done;) {
-    const { start, parts, stored } = next.value;
+    const { start, cuts, stored } = next.value;
     requireSpareSpace(directory, stored.length);
     await writeAll(pack, stored, storedOffset(start));
-    const moving = pack.datasync().then(() => cutOffAll(directory, parts));
+    const moving = pack.datasync().then(() => cutOffAll(directory, cuts));
     const reading = steps.next();
     // After an error in one, the other must not outlive the call.
     await Promise.allSettled([moving, reading]);

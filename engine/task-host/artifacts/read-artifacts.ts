@@ -5,7 +5,7 @@ import {
   isWithin,
 } from "../../platform/artifact-reader.ts";
 import { ArtifactContents } from "./artifact-contents.ts";
-import { hasArtifacts, readIndex } from "./artifact-index.ts";
+import { asPacked, hasArtifacts, readIndex } from "./artifact-index.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 
@@ -19,7 +19,7 @@ export async function* readArtifacts(
   const artifacts = await readIndex(directory);
   await using contents = await ArtifactContents.open(directory);
   for (const [artifact, from] of filesFrom(artifacts, resumeAt)) {
-    const { file: _name, position: _position, ...head } = artifact;
+    const { position: _position, ...head } = asPacked(artifact);
     if (!isWithin(head.path, path)) continue;
     if (list || head.sizeBytes <= from) yield { ...head, offset: from, data: new Uint8Array() };
     if (list) continue;

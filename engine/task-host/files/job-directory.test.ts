@@ -87,6 +87,24 @@ test("a file that is replaced by a link after it was found is not moved", async 
   expect(moved).toEqual([false, false]);
 });
 
+test.each<[string, (path: string, other: string) => unknown, string | null]>([
+  ["is unchanged", () => {}, "own"],
+  ["has grown", (path) => writeFileSync(path, "own and more"), "own"],
+  ["has shrunk", (path) => writeFileSync(path, "o"), null],
+  ["has become a link", (path, other) => [rmSync(path), symlinkSync(other, path)], null],
+  ["has become a pipe", (path) => [rmSync(path), Bun.spawnSync(["mkfifo", path])], null],
+])("taking a file that %s since it was found", async (_, change, expected) => {
+  const { job, outside } = twins();
+  using directory = JobDirectory.open(join(job, "a"));
+  const entry = await directory.find("one");
+  change(join(job, "a/one"), join(outside, "one"));
+
+  const taken = entry?.kind === "file" ? entry.take() : undefined;
+
+  expect(taken && `${taken}`).toBe(expected);
+  expect(existsSync(join(job, "a/one"))).toBe(expected === null);
+});
+
 test("removal follows no link, and copes with any depth and any name", async () => {
   const { job, outside } = twins();
   symlinkSync(outside, join(job, "link"));

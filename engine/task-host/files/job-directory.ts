@@ -13,6 +13,7 @@ import {
   mkdirSync,
   openSync,
   readlinkSync,
+  readSync,
   renameSync,
   rmdirSync,
   type Stats,
@@ -46,6 +47,8 @@ export type FoundEntry =
       readonly stats: Stats;
       /** Valid until the walk continues. Returns false if its kind or its owner has changed. */
       readonly moveTo: (target: string, mustCopy?: boolean) => Promise<boolean>;
+      /** Valid until the walk continues. Reads and removes it. Null, and no change, if it cannot be read as found. */
+      readonly take: () => Buffer | null;
       /** Valid until the walk continues. Returns false if only another user can read the file. */
       readonly makeReadable: () => boolean;
       /** Valid until the walk continues. Opens it for reading; null if that is not possible. */
@@ -79,6 +82,8 @@ const OPEN_ENTRY = O_PATH | O_NOFOLLOW | O_CLOEXEC;
 export const DEPTH_MAX = 256;
 /** Entries processed before yielding to the event loop. */
 const BATCH = 128;
+/** Sorting more names would block the event loop. */
+const SORTED_MAX = 100_000;
 
 /**
  * The only way in which the task host touches a directory whose content a job or its submitter
@@ -201,7 +206,8 @@ export class JobDirectory {
 
   /**
    * Regular files, directories and links, which are not followed. After `entriesMax` entries of any
-   * kind, each unfinished directory is reported as unreadable.
+   * kind, each unfinished directory is reported as unreadable. Directories of up to `SORTED_MAX`
+   * entries are in the order of their names.
    */
   files(
     entriesMax = Number.POSITIVE_INFINITY,
@@ -237,8 +243,9 @@ export class JobDirectory {
     const makeReadable = (): boolean => isPublicFile(stats) || grantAccess(entry);
     if (stats?.isFile()) {
       const moveTo = (to: string, mustCopy = false): Promise<boolean> =>
-        moveFile(entry, to, { uid: stats.uid, mustCopy });
-      yield { kind: "file", path, stats, makeReadable, moveTo, open: () => openFile(entry) };
+        moveFile(entry, to, { found: stats, mustCopy });
+      const take = (): Buffer | null => orNull(() => takeFile(entry, stats));
+      yield { kind: "file", path, stats, makeReadable, moveTo, take, open: () => openFile(entry) };
     }
     const target = stats?.isSymbolicLink() && orNull(() => readlinkSync(entry, "buffer"));
     if (stats && target) yield { kind: "link", path, stats, target };
@@ -326,7 +333,8 @@ export class JobDirectory {
 
   async #list(): Promise<readonly string[]> {
     const names = await readdir(this.#self(), { encoding: "buffer" });
-    return names.map((name) => Buffer.from(name).toString("latin1"));
+    const texts = names.map((name) => Buffer.from(name).toString("latin1"));
+    return texts.length > SORTED_MAX ? texts : texts.sort();
   }
 
   #self(): string {
@@ -391,26 +399,42 @@ function grantAccess(entry: Buffer): boolean {
 
 const canAccess = (path: string, mode: number): boolean => succeeds(() => accessSync(path, mode));
 
+const isAsFound = (now: Stats | null, found: Stats): boolean =>
+  now?.isFile() === true && now.uid === found.uid;
+
+/** The check is made on the open file, so the job cannot swap it afterwards. */
+function takeFile(entry: Buffer, found: Stats): Buffer | null {
+  const fd = openFile(entry);
+  if (fd === null) return null;
+  const data = Buffer.allocUnsafe(found.size);
+  {
+    using _file = closing(fd);
+    if (!isAsFound(fstatSync(fd), found) || readSync(fd, data) < data.length) return null;
+  }
+  // This fails if a container created the directory as another user.
+  succeeds(() => unlinkSync(entry));
+  return data;
+}
+
 /** `target` is in a directory of the host, so the job cannot swap the file after the move. */
 async function moveFile(
   entry: Buffer,
   target: string,
-  { uid, mustCopy }: { readonly uid: number; readonly mustCopy: boolean },
+  { found, mustCopy }: { readonly found: Stats; readonly mustCopy: boolean },
 ): Promise<boolean> {
-  const isAsFound = (now: Stats): boolean => now.isFile() && now.uid === uid;
-  const found = orNull(() => lstatSync(entry));
-  if (found === null || !isAsFound(found)) return false;
+  const now = orNull(() => lstatSync(entry));
+  if (!isAsFound(now, found)) return false;
   // Renaming fails if a container created the directory as another user.
   const isCopy = mustCopy || !succeeds(() => renameSync(entry, target));
   if (isCopy) {
     const fd = orNull(() => openSync(entry, OPEN_ENTRY));
     if (fd === null) return false;
     using _file = closing(fd);
-    if (!isAsFound(fstatSync(fd))) return false;
+    if (!isAsFound(fstatSync(fd), found)) return false;
     await copyFile(`/proc/self/fd/${fd}`, target);
   }
   const moved = lstatSync(target);
-  if (!isCopy && !isAsFound(moved)) {
+  if (!isCopy && !isAsFound(moved, found)) {
     await JobDirectory.remove(target);
     return false;
   }
