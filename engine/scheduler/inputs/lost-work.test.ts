@@ -142,6 +142,15 @@ test("no rerun while the node responds, or if the spec forbids it", () => {
   expect(lostIn(waiting({ artifacts: [] }))).toEqual([]);
 });
 
+test.each([
+  [{ here: "/srv" }, 0],
+  [{ driver: "plain" }, 0],
+  [{ here: "/srv", isOnLostExplicit: true }, 1],
+  [{ driver: "plain", isOnLostExplicit: true }, 1],
+] as const)("a completed job with %j is repeated %d times", (fields, count) => {
+  expect(lostIn(waiting({ ...fields, artifacts: [], outputs: "required" }))).toHaveLength(count);
+});
+
 test("only the array elements that ran there are rerun, with one scan for all dependents", () => {
   const cluster = new TestCluster({ nodes: 2 });
   const array = { count: 3, maxParallel: 0, items: [], only: [] };

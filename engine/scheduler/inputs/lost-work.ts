@@ -4,6 +4,7 @@ import type { Concurrency, JobSpec } from "../../model/job-spec.ts";
 import { rejectJobIds } from "../../state/access/id-owners.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { isUnsafeToRepeat } from "../../state/jobs/attempts/restart-rules.ts";
 import { elementId } from "../../state/jobs/element-id.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -47,8 +48,12 @@ export function lostWork(view: ClusterView, { waiting, lost }: Losses): readonly
   return [...new Map(work.map((one) => [one.jobId, one])).values()];
 }
 
-export const mayRecompute = ({ once, interactive, onLost, approve }: JobSpec): boolean =>
-  !once && !interactive && approve === "" && onLost === "rerun";
+/** A job that may not start again after an interruption is not repeated for its files either. */
+export function mayRecompute(spec: JobSpec): boolean {
+  const { once, interactive, onLost, approve } = spec;
+  if (isUnsafeToRepeat(spec, "")) return false;
+  return !once && !interactive && approve === "" && onLost === "rerun";
+}
 
 function lostOf(
   view: ClusterView,
