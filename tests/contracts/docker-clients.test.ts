@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { userInfo } from "node:os";
+import { tmpdir, userInfo } from "node:os";
+import { join } from "node:path";
 import { $ } from "bun";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
@@ -24,6 +25,7 @@ describe.skipIf(isMissing("docker"))("a plain job that calls Docker", () => {
   afterAll(async () => {
     lab.remove();
     await $`docker ps -aq --filter label=${NAME} | xargs docker rm --force`.quiet();
+    await $`docker rmi ${NAME}`.quiet().nothrow();
   });
 
   async function start(words: readonly string[], script: string) {
@@ -103,5 +105,42 @@ describe.skipIf(isMissing("docker"))("a plain job that calls Docker", () => {
     await task.exited;
 
     expect([await containers(), notes]).toEqual([2, []]);
+  });
+
+  const isRunning = async (name: string): Promise<boolean> =>
+    (await $`docker ps -q --filter name=${name}`.text()) !== "";
+
+  test("stops its own container after the tag of its image has moved, and not a service", async () => {
+    const [own, service] = [`${NAME}-own`, `${NAME}-service`];
+    const run = (name: string) => ["run", "--name", name, ...RUN.slice(1, -1), NAME];
+    const script = "echo up; sleep 508";
+    await $`docker tag alpine:latest ${NAME}`;
+    const { task } = await start(run(own), script);
+    await $`docker rmi ${NAME} && docker commit ${NAME} ${NAME}`.quiet();
+    await $`docker run -d ${run(service).slice(1)} sh -c ${script}`.quiet();
+
+    await task.kill();
+    await task.exited;
+
+    expect([await isRunning(own), await isRunning(service)]).toEqual([false, true]);
+  });
+
+  test.each(["flag", "variable"])("stops nothing for another daemon's client (%s)", async (how) => {
+    const unix = join(tmpdir(), `${NAME}-${how}.sock`);
+    const called = Promise.withResolvers<void>();
+    const socket = { open: () => called.resolve(), data() {} };
+    using _silentDaemon = Bun.listen({ unix, socket });
+    const [host, seconds] = [`unix://${unix}`, how === "flag" ? 509 : 510];
+    const client = how === "flag" ? [DOCKER, "-H", host] : ["env", `DOCKER_HOST=${host}`, DOCKER];
+    const command = [...client, "exec", NAME, "sleep", `${seconds}`];
+    const { task } = await lab.start(command, { here: "/" }, { uid, gid, account });
+    await called.promise;
+    await $`docker exec -d ${NAME} sleep ${seconds}`;
+    await until("the local one runs", async () => (await copiesOf(seconds)) === 1);
+
+    await task.kill();
+    await task.exited;
+
+    expect(await copiesOf(seconds)).toBe(1);
   });
 });

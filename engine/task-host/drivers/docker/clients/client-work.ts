@@ -28,10 +28,7 @@ export async function candidatesOf(
 ): Promise<readonly ClientWork[]> {
   // The client of `run` passes TERM on. Its container must still count once that has ended it.
   const listed = await docker.listContainers({ all: client.verb === "run" });
-  if (client.verb === "run")
-    return listed
-      .filter((one) => isRunOf(client, one))
-      .map(({ Id }) => containerWork(docker.getContainer(Id)));
+  if (client.verb === "run") return runsOf(docker, listed, client);
   const named = listed.filter((one) => client.words.some((word) => isNameOf(one, word)));
   return (await Promise.all(named.map(({ Id }) => execsOf(docker, Id, client)))).flat();
 }
@@ -41,16 +38,30 @@ const isNameOf = ({ Id, Names, Labels }: Dockerode.ContainerInfo, word: string):
   Labels[SERVICE_LABEL] === word ||
   (word.length >= SHORT_ID_LENGTH && Id.startsWith(word));
 
-function isRunOf(client: DockerClient, container: Dockerode.ContainerInfo): boolean {
-  const { Image, Command, Created, Labels } = container;
-  const isOneOff = Labels["com.docker.compose.oneoff"] === "True";
-  const source = isOneOff ? Labels[SERVICE_LABEL] : Image;
+async function runsOf(
+  docker: Dockerode,
+  listed: readonly Dockerode.ContainerInfo[],
+  client: DockerClient,
+): Promise<readonly ClientWork[]> {
+  const since = Math.floor(startSeconds(client));
   // The list has the entrypoint before the command, and quotes the arguments with spaces.
   const unquoted = (text: string): string => text.replaceAll("'", "");
-  const hasCommand = (word: string, at: number): boolean =>
-    word === source &&
-    ` ${unquoted(Command)}`.endsWith(unquoted(["", ...client.words.slice(at + 1)].join(" ")));
-  return Created >= Math.floor(startSeconds(client)) && client.words.some(hasCommand);
+  const found = listed
+    .filter(({ Created }) => Created >= since)
+    .map(async ({ Id, Image, Command, Labels }) => {
+      const container = docker.getContainer(Id);
+      // Unlike the list, this has the image's name also after the tag has moved.
+      const config = (await container.inspect().catch(() => null))?.Config;
+      const isOneOff = Labels["com.docker.compose.oneoff"] === "True";
+      const source = isOneOff ? Labels[SERVICE_LABEL] : (config?.Image ?? Image);
+      const hasCommand = (word: string, at: number): boolean =>
+        word === source &&
+        ` ${unquoted(Command)}`.endsWith(unquoted(["", ...client.words.slice(at + 1)].join(" ")));
+      // No client waits for a container of `docker run -d`.
+      const isDetached = config !== undefined && !config.AttachStdout && !config.AttachStderr;
+      return !isDetached && client.words.some(hasCommand) ? [containerWork(container)] : [];
+    });
+  return (await Promise.all(found)).flat();
 }
 
 const containerWork = (container: Dockerode.Container): ClientWork => ({

@@ -8,6 +8,8 @@ export type DockerClient = {
   readonly verb: "exec" | "run";
   /** Its arguments after the verb. */
   readonly words: readonly string[];
+  /** The hosts and contexts that its flags and variables name. */
+  readonly daemons: readonly string[];
   readonly startTicks: number;
   readonly uid: number;
   readonly gids: readonly number[];
@@ -27,7 +29,22 @@ export function dockerClient(pid: number): DockerClient | null {
   const startTicks = startTicksOf(pid);
   if (verb === undefined || uid === undefined || startTicks === null) return null;
   const words = argv.slice(argv.indexOf(verb) + 1);
-  return { verb, words, startTicks, uid, gids: [...ids("Gid"), ...ids("Groups")] };
+  const daemons = daemonsOf(pid, argv.slice(1, argv.indexOf(verb)));
+  return { verb, words, daemons, startTicks, uid, gids: [...ids("Gid"), ...ids("Groups")] };
+}
+
+function daemonsOf(pid: number, flags: readonly string[]): readonly string[] {
+  const variables = tryReadFile(`/proc/${pid}/environ`, "utf8") ?? "";
+  return [
+    ...flags.join(" ").matchAll(/(?:^| )(?:-[Hc]|--host|--context)[ =]?(\S+)/g),
+    ...variables.matchAll(/(?:^|\0)DOCKER_(?:HOST|CONTEXT)=([^\0]+)/g),
+  ].map(([, name = ""]) => name);
+}
+
+/** The node's daemon may run an equal command for somebody else. */
+export function callsSocket({ daemons }: DockerClient, path: string): boolean {
+  const own = [`unix://${path}`, process.env["DOCKER_CONTEXT"] || "default"];
+  return daemons.every((name) => own.includes(name));
 }
 
 /** Since the boot. Null if there is no such process. */

@@ -3,7 +3,7 @@ import type { RunningTask, TaskLaunch } from "../../task-driver.ts";
 import { dockerAddress } from "../address.ts";
 import { connectDocker } from "../connect.ts";
 import { type ClientWork, candidatesOf } from "./client-work.ts";
-import { type DockerClient, dockerClient, mayUseSocket } from "./docker-client.ts";
+import { callsSocket, type DockerClient, dockerClient, mayUseSocket } from "./docker-client.ts";
 
 const POLL_MILLIS = 100;
 /** After the grace period, the task ends at this time even if the daemon does not respond. */
@@ -57,8 +57,10 @@ async function stopWork(clients: readonly DockerClient[], grace: Grace): Promise
   if (!address.ok || !("socketPath" in address.value)) return false;
   const { socketPath } = address.value;
   const docker = await connectDocker(address.value);
+  const isLocal = (one: DockerClient): boolean =>
+    mayUseSocket(one, socketPath) && callsSocket(one, socketPath);
   const found = await Promise.all(
-    clients.map((one) => (mayUseSocket(one, socketPath) ? candidatesOf(docker, one) : [])),
+    clients.map((one) => (isLocal(one) ? candidatesOf(docker, one) : [])),
   );
   const certain = found.filter(({ length }) => length === 1).flat();
   // Compose is two processes with the same arguments.
