@@ -125,6 +125,9 @@ test.each([
 test.each([
   [{}, undefined],
   [CURSOR, "null-cursor"],
+  [{ empty_on_exit: 99 }, undefined],
+  [{ empty_on_exit: 99, retries: 2 }, "empty-retry"],
+  [{ ...CURSOR, empty_on_exit: 99, retries: 2 }, "null-cursor"],
   [{ ...CURSOR, accept: ["quiet-need"] }, "null-cursor,quiet-need"],
 ])("after the rise, a schedule with %j accepts %s", async (fields, accept) => {
   const nl = oldCluster(["plain"]);

@@ -1,5 +1,6 @@
 import type { JobSpec } from "../../model/job-spec.ts";
 import { hasUploadAndInputs, leavesDriverOpen } from "../../model/jobs/open-choices.ts";
+import { isCrontabLine } from "../../model/jobs/spec-kinds.ts";
 import type { RunOptions } from "./schedule.ts";
 
 /**
@@ -84,12 +85,23 @@ export const FORMER_SCHEDULE_DEFAULTS: readonly ScheduleDefault[] = [
   },
   {
     summary: "accept: [null-cursor] is added, so that null may still replace the cursor",
-    options: ({ accept }) => ({
-      accept: [...new Set(accept ? accept.split(",") : []).add("null-cursor")].sort().join(),
-    }),
+    options: (schedule) => accepting(schedule, "null-cursor"),
     appliesTo: ({ jobs }) => jobs.some(({ spec }) => spec.carry),
   },
+  {
+    summary: "accept: [empty-retry] is added, so that a poll's retry may still find nothing",
+    options: (schedule) => accepting(schedule, "empty-retry"),
+    appliesTo: ({ jobs }) =>
+      !jobs.some(({ spec }) => spec.carry) &&
+      jobs.some(
+        ({ spec }) => spec.emptyOnExit > 0 && spec.retries.count > 0 && !isCrontabLine(spec),
+      ),
+  },
 ];
+
+const accepting = ({ accept }: ScheduleFacts, name: string): Partial<RunOptions> => ({
+  accept: [...new Set(accept ? accept.split(",") : []).add(name)].sort().join(),
+});
 
 export const queuesDeliveries = ({ hasWebhook, overlap, jobs }: ScheduleFacts): boolean =>
   hasWebhook && overlap !== "allow" && jobs.every(({ spec }) => spec.concurrency === null);
