@@ -257,6 +257,30 @@ test("an earlier job is not rerun while its rerun is unfinished, but that reques
   expect(late.map((one) => one.ok && one.value.existed)).toEqual([false, true]);
 });
 
+test("reruns with different work run next to each other", async () => {
+  const [id = ""] = (await submit("b=sweep", line("sweep", {}))).lines;
+  const rerun = (rate: number) => nl(`rerun ${id} -e RATE=${rate} --set require.disk=none -q`);
+
+  const reruns = [await rerun(1), await rerun(2), await rerun(2)];
+  await nl(`cancel ${reruns.flatMap(({ lines }) => lines).join(" ")} --yes`);
+
+  expect(reruns.map(({ code }) => code)).toEqual([0, 0, 4]);
+});
+
+test("--failed leaves out the elements that a rerun is repeating", async () => {
+  const failing = line("rest", { FAILS: "all" }, { array: { count: 3 } });
+  const [id = ""] = (await submit("b=rest", failing)).lines;
+  const rerun = (words: string) => nl(`rerun ${words} --set require.disk=none -q`);
+
+  const [one, rest] = [await rerun(`${id}/0`), await rerun(`${id} --failed`)];
+  const again = await rerun(`${id} --failed`);
+  const found = await (await repository.client("ci")).getJob(rest.lines[0] ?? "");
+  await nl(`cancel ${[...one.lines, ...rest.lines, ...again.lines].join(" ")} --yes`);
+
+  expect(found.ok && found.value.job?.spec?.array?.only).toEqual([1, 2]);
+  expect(again).toMatchObject({ code: 4, err: expect.stringContaining("has not finished") });
+});
+
 test("a flow is not rerun while it or its rerun is unfinished", async () => {
   const flow = { name: "slow", jobs: { x: { run: "work", require: { disk: "none" } } } };
   const [id] = (await nl("flow run - -q", JSON.stringify(flow))).lines;

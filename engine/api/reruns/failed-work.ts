@@ -8,6 +8,7 @@ import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { type StepOutcome, stepOf, unmetDependencies } from "../../state/lineage/flow-outcome.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { remainingSteps } from "../../state/lineage/remaining-steps.ts";
+import { wouldRunTwice } from "./live-work.ts";
 
 /** Whether `--failed` has nothing to run for a job or an element. */
 export function isRepaired(view: ClusterView, job: Job): boolean {
@@ -27,6 +28,16 @@ export function failedIndexes(view: ClusterView, job: Job): readonly number[] {
   const hasFailed = failureTest(view, job);
   const selected = (specOf(job.spec).array?.only ?? []).filter(hasFailed);
   return selected.length > 0 ? selected : repairedRuns(view, job).indexes.filter(hasFailed);
+}
+
+/** Returns, for an element's index, the rerun that has yet to finish that element. */
+export function repeatingRun(view: ClusterView, job: Job): (index: number) => Job | undefined {
+  const runs = repairedRuns(view, job);
+  return (index) => {
+    const run = runs.runWith(index).job;
+    if (run === undefined || !wouldRunTwice(run)) return undefined;
+    return wouldRunTwice(view.element(run.id, index) ?? run) ? run : undefined;
+  };
 }
 
 function failureTest(view: ClusterView, job: Job): (index: number) => boolean {

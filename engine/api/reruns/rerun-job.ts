@@ -13,6 +13,7 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { NO_DEFAULTS } from "../../state/defaults/job-defaults.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
+import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { withoutCallerEnv } from "../../state/jobs/submitted-spec.ts";
 import { oldApprovalBefore } from "../../state/lineage/approvals.ts";
@@ -36,7 +37,13 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { rejectBothDefinitions, rejectChangedJob } from "./choose-definition.ts";
 import { rejectOlderInputs } from "./choose-repair.ts";
-import { failedIndexes, isRepaired, remainderAfter, unmetConditions } from "./failed-work.ts";
+import {
+  failedIndexes,
+  isRepaired,
+  remainderAfter,
+  repeatingRun,
+  unmetConditions,
+} from "./failed-work.ts";
 import { wouldRunTwice } from "./live-work.ts";
 import { ownWork } from "./own-work.ts";
 import {
@@ -159,18 +166,16 @@ function rejectCurrent({ current, original, spec }: RerunJobRequest): NlError | 
 function specBytes(
   view: ClusterView,
   job: Job,
-  { spec, onlyFailed, defined }: RerunJobRequest & Pick<Rerunning, "defined">,
+  { spec, onlyFailed, newJobId, defined }: RerunJobRequest & Pick<Rerunning, "defined">,
 ): Result<Uint8Array, NlError> {
   const after = dependenciesOfRerun(view, job, defined?.after);
   const whole = memberOf(view, job.id).job ?? job;
   const changes = defined ? fieldChanges(upgradedSpec(view, whole), defined) : [];
   if (isElement(job) && changes.includes("array")) return err(otherElements(whole));
   // As in a flow, a changed array keeps none of its elements.
-  const again = rerunSpec(view, job, {
-    onlyFailed: onlyFailed && changes.length === 0,
-    after,
-    defined,
-  });
+  const isOnlyFailed = onlyFailed && changes.length === 0;
+  const wanted = rerunSpec(view, job, { onlyFailed: isOnlyFailed, after, defined });
+  const again = withoutRepeated(view, job, { wanted, newJobId, isOnlyFailed });
   if (onlyFailed && isRepaired(view, job)) return err(nothingFailed(job));
   // A replacement spec may have dropped the dependency.
   const kept = after.filter((one) => spec?.after.some(({ job: id }) => id === one.job) ?? true);
@@ -181,6 +186,27 @@ function specBytes(
   const isPart = onlyFailed || isElement(job);
   const changed = spec && changedSpec(spec, job, { again, isPart });
   return ownWork(view, job, { again, changed, isCurrent: defined !== undefined });
+}
+
+type Repeating = {
+  readonly wanted: JobSpec;
+  readonly newJobId: string;
+  readonly isOnlyFailed: boolean;
+};
+
+/** Leaves out the elements that another rerun is repeating. A repeated request keeps its own. */
+function withoutRepeated(
+  view: ClusterView,
+  job: Job,
+  { wanted, newJobId, isOnlyFailed }: Repeating,
+): JobSpec {
+  if (!isOnlyFailed || wanted.array === null || isElement(job)) return wanted;
+  const made = view.jobs.get(newJobId as JobId);
+  const repeating = repeatingRun(view, job);
+  const only = made
+    ? (specOf(made.spec).array?.only ?? wanted.array.only)
+    : wanted.array.only.filter((index) => repeating(index) === undefined);
+  return { ...wanted, array: { ...wanted.array, only } };
 }
 
 function rejectDependencies(view: ClusterView, job: Job, after: JobSpec["after"]): NlError | null {
@@ -288,9 +314,8 @@ function rejectLive(view: ClusterView, job: Job, request: RerunJobRequest): NlEr
   if (view.jobs.has(newJobId as JobId)) return null;
   const runs = onlyFailed || isElement(job) ? null : ownRuns(view, job);
   const repeated = runs?.full.id === job.id ? runs.jobs : [job];
-  // The failed elements of an array are those that no rerun is repeating.
   const isPart = onlyFailed && !isElement(job) && specOf(job.spec).array !== null;
-  const newer = isPart ? undefined : newerRun(view, job);
+  const newer = isPart ? repeatsAllFailures(view, job) : sameRerun(view, job, request);
   const live =
     repeated.find((one) => (onlyFailed ? !isJobFinished(one) : wouldRunTwice(one))) ??
     (newer && wouldRunTwice(newer) ? newer : undefined);
@@ -303,6 +328,22 @@ function rejectLive(view: ClusterView, job: Job, request: RerunJobRequest): NlEr
         `job ${id} has not finished, so it would run twice`,
         `wait for it, or cancel it first: nl cancel ${id}`,
       );
+}
+
+/** One of the reruns that repeat the failed elements, if they leave none. */
+function repeatsAllFailures(view: ClusterView, job: Job): Job | undefined {
+  const reruns = failedIndexes(view, job).map(repeatingRun(view, job));
+  return reruns.includes(undefined) ? undefined : reruns[0];
+}
+
+/** The latest rerun, unless the request changes the job to other work, as in a parameter sweep. */
+function sameRerun(view: ClusterView, job: Job, { spec }: RerunJobRequest): Job | undefined {
+  const newer = newerRun(view, job);
+  const changed = newer && spec && decodeSpec(SpecMessage.encode(spec).finish());
+  if (!newer || !changed?.ok) return newer;
+  const differsFrom = (one: Job): boolean =>
+    fieldChanges(specOf(one.spec), changed.value).length > 0;
+  return differsFrom(job) && differsFrom(newer) ? undefined : newer;
 }
 
 /** A changed command may not read its inputs, or may write elsewhere. */
