@@ -70,7 +70,12 @@ export class WaitingStarts {
     for (const { finish } of this.#waiting.values()) finish(false);
   }
 
+  /** Each exit checks every waiting start. The last attempts ahead usually decide the result. */
   #isDue({ ahead, slots }: Turn): boolean {
-    return ahead.filter((attemptId) => !this.#options.hasEnded(attemptId)).length < slots;
+    let freeSlots = slots;
+    for (let at = ahead.length - 1; at >= 0 && freeSlots > 0; at--) {
+      if (!this.#options.hasEnded(ahead[at] as AttemptId)) freeSlots -= 1;
+    }
+    return freeSlots > 0;
   }
 }
