@@ -11,6 +11,32 @@ const IDLE_MAX = 256;
 /** After a failure, the tasks with that key get a sandbox each for this long. */
 const COLD_MILLIS = 30_000;
 
+const NOT_IN_LAUNCH_KEY = blank<TaskLaunch>([
+  "attemptId",
+  "fence",
+  "directory",
+  "env",
+  "mounts",
+  "ownDirectories",
+  // JSON omits a function too, but only on its slow path.
+  "onOutput",
+  "onNote",
+]);
+const NOT_IN_SPEC_KEY = blank<TaskLaunch["spec"]>([
+  "name",
+  "command",
+  "workdir",
+  "env",
+  // These differ between separate jobs, and no driver's isolation depends on them.
+  "labels",
+  "description",
+  "after",
+  "notify",
+  "retries",
+  "timeoutMillis",
+  "explicit",
+]);
+
 /** The warm sandboxes or containers that wait for an element, by `sandboxKey`. */
 export class WarmPool<T extends Warm> {
   readonly #noun: string;
@@ -72,14 +98,15 @@ export function sandboxKey(
   work: Mount | null | undefined,
   identity: unknown,
 ): string {
-  const { attemptId, fence, directory, env, spec, mounts, ownDirectories, ...shared } = launch;
-  const { name, command, workdir, env: variables, ...options } = spec;
-  // These differ between separate jobs, and no driver's isolation depends on them.
-  const { labels, description, after, notify, retries, timeoutMillis, explicit, ...sharedSpec } =
-    options;
   // A mount keeps showing a directory that has since been replaced.
-  const sources = mounts.map((one) =>
+  const sources = launch.mounts.map((one) =>
     one === work ? one.target : [one, statSync(one.source).ino],
   );
-  return JSON.stringify([shared, sharedSpec, sources, identity]);
+  const spec = { ...launch.spec, ...NOT_IN_SPEC_KEY };
+  return JSON.stringify([{ ...launch, ...NOT_IN_LAUNCH_KEY, spec }, sources, identity]);
+}
+
+/** Removes fields from JSON. A rest pattern takes several times as long for an object this large. */
+function blank<T>(names: readonly (keyof T)[]): object {
+  return Object.fromEntries(names.map((name) => [name, undefined]));
 }
