@@ -116,7 +116,8 @@ async function planFiles(
   let listed: ReturnType<Client["listSchedules"]> | undefined;
   const reader = { ...client, listSchedules: () => (listed ??= client.listSchedules()) };
   const zoned = await withZones(reader, files, world);
-  const steps = await plan(reader, zoned, { ...options, shell: world.env });
+  const omitsNewValues = !args["dry-run"] && isForPeople(outputFormat(args));
+  const steps = await plan(reader, zoned, { ...options, shell: world.env, omitsNewValues });
   // The variables of a schedule that belongs to another file are no question.
   if (unanswered !== null) throw unanswered;
   return steps;

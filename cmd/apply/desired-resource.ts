@@ -66,11 +66,11 @@ export type DesiredResource = Relations & {
   readonly reserves?: readonly string[];
   /** Of a schedule: for the warnings of `nl validate`, which has no cluster to compute them. */
   readonly reviewed?: ScheduleDefinition;
-  /** Computes the change without applying it. `after` has the new fields, if they are known. */
+  /** Computes the change without applying it. `after` returns the new fields, if they are known. */
   readonly plan: (
     client: Client,
     options: ApplyOptions,
-  ) => Promise<Change & { readonly after?: Values | undefined }>;
+  ) => Promise<Change & { readonly after?: (() => Values) | undefined }>;
   /** Returns the effects that the change has had, because time has passed since the plan. */
   readonly apply: (client: Client, options: ApplyOptions) => Promise<readonly RunEffect[]>;
 };

@@ -66,7 +66,7 @@ function desiredFor(name: string, amounts: Amounts): DesiredResource {
       orFail(await client.setResource({ ...request, dryRun: true }));
       const after = fieldsOf(amounts);
       if (stored === undefined)
-        return { change: "created", fields: [], note: "", after, amountMax };
+        return { change: "created", fields: [], note: "", after: () => after, amountMax };
       const before = fieldsOf(await storedAmounts(client, name));
       const fields = Object.keys({ ...before, ...after }).filter(
         (one) => before[one] !== after[one],
@@ -75,7 +75,7 @@ function desiredFor(name: string, amounts: Amounts): DesiredResource {
         change: fields.length === 0 ? "same" : "changed",
         fields,
         note: "",
-        after,
+        after: () => after,
         amountMax,
       };
     },

@@ -83,7 +83,7 @@ const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
       effects,
       failovers: failoversOf(schedule),
       receivers: preview?.failureReceivers?.names,
-      after: preview && fieldsOf(preview),
+      after: preview && (() => fieldsOf(preview)),
     };
     const isPaused = schedule.paused ?? options.stored?.isPaused;
     const next = isPaused ? "paused" : nextRunText(schedule, nextAt);

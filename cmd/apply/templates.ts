@@ -64,10 +64,10 @@ function desiredFor(name: string, definition: string): DesiredResource {
       const { version, unchanged } = orFail(
         await client.putTemplate({ ...request, takeOver, onlyCheck: true }),
       );
-      const after = JSON.parse(definition);
+      const after = () => JSON.parse(definition);
       if (unchanged) return { change: "same", fields: [], note: "", after };
       if (version === 1) return { change: "created", fields: [], note: "", after };
-      const fields = await changedFields(client, name, after);
+      const fields = await changedFields(client, name, after());
       return { change: "changed", fields, note: `version ${version}`, after };
     },
     apply: async (client, { project, takeOver }) => {

@@ -18,13 +18,16 @@ type Choice = Unzoned & {
 
 const UTC = SCHEDULE_DEFAULTS.timezone;
 
+/** Finding the machine's zone reads files, and one command can choose for many schedules. */
+const ownZones = new WeakMap<World, string | null>();
+
 /** The stored zone, or the cluster's. Otherwise the caller chooses, if her own would give other times. */
 export async function chooseZone(choice: Choice, world: World): Promise<string> {
   const { schedule, stored, clusterZone, setting } = choice;
   const known = keptZone(stored && zonedFromWire(stored), { ...schedule, ...schedule.alert });
   const given = known ?? clusterZone;
   if (given !== undefined) return given;
-  const own = machineTimezone(world.env["TZ"]);
+  const own = ownZones.getOrInsertComputed(world, ({ env }) => machineTimezone(env["TZ"]));
   if (!hasOtherTimes(choice, own, world.now())) return UTC;
   const answer = world.inIsTerminal ? await promptZone(schedule.name, own, world) : "";
   if (answer !== "") return answer;

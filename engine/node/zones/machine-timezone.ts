@@ -32,12 +32,12 @@ export function machineTimezone(tz: string | undefined, now = Date.now()): strin
 function zoneOfFile(path: string, now: number): string | null {
   const file = orNull(() => readFileSync(path));
   if (file === null) return null;
+  const actual = parseTzif(file);
+  if (actual?.offsets.every((offset) => offset === 0)) return "UTC";
   const [, target] = /\/zoneinfo[^/]*\/(.+)$/.exec(realpathSync(path)) ?? [];
   const linked = target === undefined ? null : validName(target);
-  const actual = parseTzif(file);
   // As for a file that counts leap seconds.
   if (actual === undefined) return linked;
-  if (actual.offsets.every((offset) => offset === 0)) return "UTC";
   // The machine's own file for a name may be the one that is mounted over.
   const rules = shippedRules();
   const fits = (period: Period) => (name: string) =>
