@@ -23,15 +23,14 @@ export function canonicalDocument(document: SpecDocument): SpecDocument {
 
 const WITHOUT_JOB = anyDocument.extend({ resources: z.unknown() });
 
+const containers = new WeakMap<z.core.$ZodType, ReturnType<typeof containersOf>>();
+
 function canonical(schema: z.core.$ZodType, value: unknown, at: At): unknown {
-  const forms = formsOf(schema);
-  const list = forms.find((form) => form instanceof z.ZodArray);
+  const { list, fields, named } = containers.getOrInsertComputed(schema, containersOf);
   const member = (inner: z.core.$ZodType | undefined, key: string, one: unknown): unknown =>
     inner === undefined ? one : canonical(inner, one, { ...at, path: [...at.path, key] });
   if (Array.isArray(value)) return value.map((one, i) => member(list?.element, `${i}`, one));
   if (!isMapping(value)) return canonicalScalar(value, { schema, list }, at);
-  const fields = forms.find((form) => form instanceof z.ZodObject)?.shape;
-  const named = forms.find((form) => form instanceof z.ZodRecord)?.valueType;
   const schemaOf = (key: string) => (fields && Object.hasOwn(fields, key) ? fields[key] : named);
   return Object.fromEntries(
     Object.entries(value)
@@ -57,6 +56,15 @@ const ONE_PLACEHOLDER = new RegExp(`^${PLACEHOLDER.source}$`);
 /** A parameter supplies the whole list of `items`. */
 const takesOneValue = (field: string, text: string): boolean =>
   text !== "" && !ARGUMENT_LISTS.has(field) && !(field === "items" && ONE_PLACEHOLDER.test(text));
+
+function containersOf(schema: z.core.$ZodType) {
+  const forms = formsOf(schema);
+  return {
+    list: forms.find((form) => form instanceof z.ZodArray),
+    fields: forms.find((form) => form instanceof z.ZodObject)?.shape,
+    named: forms.find((form) => form instanceof z.ZodRecord)?.valueType,
+  };
+}
 
 function formsOf(schema: z.core.$ZodType): readonly z.core.$ZodType[] {
   if (schema instanceof z.ZodUnion) return schema.options.flatMap(formsOf);

@@ -48,7 +48,7 @@ function definitionChecks(outer: Fields): readonly FieldCheck[] {
   return [
     ...jobChecks(outer, outer, parameters),
     ...stepChecks(outer, "the job", {}),
-    ...under(["defaults"], jobChecks(defaults, defaults, parameters)),
+    ...("defaults" in outer ? under(["defaults"], jobChecks(defaults, defaults, parameters)) : []),
     ...steps,
     ...resultChecks(outer),
   ];

@@ -70,6 +70,7 @@ type Names = { readonly parameters: ReadonlySet<string>; readonly env: Fields };
 
 /** A name in lower case is not quoted, because it may be part of a password. */
 function variableIn(text: string, { parameters, env }: Names): string | undefined {
+  if (!text.includes("$")) return undefined;
   const [found] =
     text.matchAll(VARIABLE).find(({ 0: whole, 1: braced, 2: bare, index }) => {
       const name = braced ?? bare ?? "";

@@ -48,7 +48,7 @@ export function parseJobSpec(
   const { accept, ...own } = input as Values;
   const accepted = parseAccept(accept);
   if (!accepted.ok) return accepted;
-  const result = jobSpecDocument.safeParse(own, { reportInput: true });
+  const result = parseShape(own);
   if (!result.success) return err(firstIssue(result.error.issues, written));
   const fields = readFields(JOB_FIELDS, "", { document: result.data, written });
   if (!fields.ok) return fields;
@@ -59,6 +59,18 @@ export function parseJobSpec(
   const spec = withExplicit(read, (field) => hasField(result.data, field));
   const { name, run } = result.data as { readonly name?: string; readonly run?: string };
   return validateSpec({ ...spec, name: name ?? nameOfProgram(run ?? spec.command[0] ?? "") });
+}
+
+/** A job sets few of the fields, so only those are parsed. The whole schema decides the first error. */
+function parseShape(document: Values): z.ZodSafeParseResult<Values> {
+  const { shape } = jobSpecDocument;
+  const data: Record<string, unknown> = {};
+  for (const name in document) {
+    const field = Object.hasOwn(shape, name) ? shape[name].safeParse(document[name]) : null;
+    if (!field?.success) return jobSpecDocument.safeParse(document, { reportInput: true });
+    data[name] = field.data;
+  }
+  return { success: true, data };
 }
 
 const hasField = (document: Values, field: Defaultable): boolean =>
@@ -112,10 +124,32 @@ function rejectValue(value: unknown, path: readonly string[]): SpecError | null 
 /** `document` has passed the schema. */
 type Source = { readonly document: Values; readonly written: Written };
 
+/** `defaults` has every key, but a value only for a field whose default is a constant. */
+type Table = {
+  readonly rows: readonly Pick<Target, "key" | "field">[];
+  readonly defaults: Values;
+};
+
+const tables = new WeakMap<Fields, Table>();
+
+function tableOf(fields: Fields): Table {
+  const rows = Object.entries(fields).map(([key, field]) => ({ key, field }));
+  const defaults = rows.map(({ key, field }) => [key, constantDefault(field)]);
+  return { rows, defaults: Object.fromEntries(defaults) };
+}
+
+function constantDefault(field: Field): unknown {
+  if (field.type === "custom" || field.type === "group" || field.type === "mapping") return;
+  if (isNumeric(field)) return field.defaultAtLeast === undefined ? field.default : undefined;
+  return plainValue(field, undefined);
+}
+
 function readFields(fields: Fields, prefix: string, source: Source): Result<Values, SpecError> {
-  const values: Record<string, unknown> = {};
-  for (const [key, field] of Object.entries(fields)) {
+  const { rows, defaults } = tables.getOrInsertComputed(fields, tableOf);
+  const values = { ...defaults };
+  for (const { key, field } of rows) {
     const input = field.name === undefined ? undefined : source.document[field.name];
+    if (input === undefined && values[key] !== undefined) continue;
     const path = `${prefix}${field.name}`;
     const value = readField({ key, field, path, siblings: values }, input, source);
     if (!value.ok) return value;

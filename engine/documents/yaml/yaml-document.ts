@@ -1,4 +1,4 @@
-import { Composer, isMap, isScalar, isSeq, type ParsedNode, Parser } from "yaml";
+import { Composer, type CST, isMap, isScalar, isSeq, type ParsedNode, Parser } from "yaml";
 import { ok, type Result } from "../../lib/result.ts";
 import { type DocumentError, lineAt, type SpecDocument } from "../document-error.ts";
 import { keyText, type Pair, resolveAliases } from "./yaml-aliases.ts";
@@ -15,9 +15,7 @@ export function readYaml(given: string): Result<SpecDocument, DocumentError> {
   const text = given.replace(/\r(?!\n)/g, "\n");
   const tokens = checkTokens(text);
   if (!tokens.ok) return tokens;
-  const parser = new Parser();
-  const trees = [...tokens.value.flatMap((token) => [...parser.next(token)]), ...parser.end()];
-  const [document] = new Composer<ParsedNode>(OPTIONS).compose(trees);
+  const [document] = new Composer<ParsedNode>(OPTIONS).compose(treesOf(tokens.value));
   const [error] = document?.errors ?? [];
   if (error !== undefined) return explainYaml(text, error);
   const root = document?.contents ?? null;
@@ -40,6 +38,13 @@ export function readYaml(given: string): Result<SpecDocument, DocumentError> {
     return node === null ? 0 : lineAt(text, node.range[0]);
   };
   return ok({ value: document.toJS(), written, lineOf });
+}
+
+function treesOf(tokens: readonly string[]): readonly CST.Token[] {
+  const parser = new Parser();
+  const trees: CST.Token[] = [];
+  for (const token of tokens) for (const tree of parser.next(token)) trees.push(tree);
+  return [...trees, ...parser.end()];
 }
 
 /** The parser's own lookup reads every key of a mapping each time. */

@@ -10,7 +10,12 @@ import { quotedLine } from "../quoted-line.ts";
 export function checkTokens(text: string): Result<readonly string[], DocumentError> {
   const check = new TokenCheck();
   const tokens: string[] = [];
-  for (const { type, token, offset } of tokensOf(text)) {
+  let type: TokenType = null;
+  let end = 0;
+  for (const token of new Lexer().lex(text)) {
+    type = typeOf(token, type);
+    const offset = end;
+    end += lengthOf(type, token);
     const at = { text, offset };
     if (tokens.push(token) > TOKENS_MAX) return errorAt(at, TOO_LARGE);
     if (isUnclosed(type, token)) return errorAt(at, "has an unterminated quote");
@@ -27,22 +32,15 @@ export function checkTokens(text: string): Result<readonly string[], DocumentErr
 const TOKENS_MAX = 40_000;
 const TOO_LARGE = `exceeds the size limit for YAML of ${TOKENS_MAX} tokens: split it, or use JSON`;
 
-type Token = { readonly type: TokenType; readonly token: string; readonly offset: number };
-
-/**
- * Yields tokens with their offsets. The lexer emits a scalar as a marker followed by its source
- * text, which may itself look like a marker.
- */
-function* tokensOf(text: string): Generator<Token> {
-  let offset = 0;
-  let isScalar = false;
-  for (const token of new Lexer().lex(text)) {
-    const type: TokenType = isScalar ? "text" : CST.tokenType(token);
-    isScalar = type === "scalar";
-    yield { type: isReference(type, token) ? "reference" : type, token, offset };
-    if (!WITHOUT_LENGTH.has(type)) offset += token.length;
-  }
+/** The lexer emits a scalar as a marker followed by its source text, which may itself look like a marker. */
+function typeOf(token: string, previous: TokenType): TokenType {
+  if (previous === "scalar") return "text";
+  const type = CST.tokenType(token);
+  return isReference(type, token) ? "reference" : type;
 }
+
+const lengthOf = (type: TokenType, token: string): number =>
+  WITHOUT_LENGTH.has(type) ? 0 : token.length;
 
 /** An anchor or alias with a plain name. `*.csv` and `&>log` are valid too, but meant as text. */
 const isReference = (type: TokenType, token: string): boolean =>

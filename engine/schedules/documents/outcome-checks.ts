@@ -44,6 +44,7 @@ export const hasCursor = ({ jobs }: Pick<ReviewedSchedule, "jobs">): boolean =>
 /** The leader calls this for each request, so it must stay cheap at the limits of a schedule. */
 export function outcomeChecks(schedule: ReviewedSchedule): readonly FailedCheck[] {
   const { jobs } = schedule;
+  if (!jobs.some(maySkipOthers)) return [];
   const graph = new StepGraph(jobs);
   const polls = jobs.filter(isPoll);
   const last = lastSteps(graph);
@@ -62,6 +63,12 @@ export const TO_BE_ALERTED = "set alert.no_success_for to be alerted if that las
 export const reportsEmptyRuns = (schedule: Omit<ReviewedSchedule, "jobs">): boolean =>
   Boolean(schedule.doneBy || schedule.noSuccessForMillis);
 
+const mayBeEmpty = (step: NamedStep): boolean =>
+  isPoll(step) || Boolean(step.spec.array?.itemsFrom);
+
+/** Every check begins at such a step. */
+const maySkipOthers = (step: NamedStep): boolean => mayBeEmpty(step) || step.spec.allowFailure;
+
 const isNeed = ({ when }: Dependency): boolean => when === "success" || when === "not_failed";
 
 /** As in `schedules/state/runs/flow-work.ts`, so that checks and outcomes agree. */
@@ -74,10 +81,10 @@ function lastSteps(graph: StepGraph): readonly NamedStep[] {
 
 function skipsOf(graph: StepGraph, last: readonly NamedStep[]): readonly Skip[] {
   const usual = graph.completing(new Map());
-  return graph.steps.flatMap((cause) => {
-    const mayBeEmpty = isPoll(cause) || Boolean(cause.spec.array?.itemsFrom);
-    if (!mayBeEmpty && !cause.spec.allowFailure) return [];
-    const completing = graph.completing(new Map([[cause, mayBeEmpty ? "skipped" : "failed"]]));
+  return graph.steps.filter(maySkipOthers).map((cause) => {
+    const completing = graph.completing(
+      new Map([[cause, mayBeEmpty(cause) ? "skipped" : "failed"]]),
+    );
     const skipped = usual.difference(completing).difference(new Set([cause]));
     return { cause, completing, skipped, leftOut: last.filter((step) => skipped.has(step)) };
   });

@@ -24,14 +24,17 @@ export const OPTION_ROWS: readonly OptionRow[] = Object.entries<
   })),
 );
 
+const DEFAULTS = Object.fromEntries(OPTION_ROWS.map((row) => [row.key, row.default]));
+
 /** Every option, with the default for one that is absent or above `level`. Does not validate. */
-export const pickOptions = (source: WithOptions, level = Infinity): ScheduleOptions =>
-  Object.fromEntries(
-    OPTION_ROWS.map((row) => [
-      row.key,
-      ((row.level ?? 0) > level ? null : source[row.key]) ?? row.default,
-    ]),
-  ) as ScheduleOptions;
+export function pickOptions(source: WithOptions, level = Infinity): ScheduleOptions {
+  const options: Record<string, unknown> = { ...DEFAULTS };
+  for (const row of OPTION_ROWS) {
+    const value = source[row.key];
+    if (value != null && (row.level ?? 0) <= level) options[row.key] = value;
+  }
+  return options as ScheduleOptions;
+}
 
 export function optionsToWire(source: WithOptions) {
   const options = pickOptions(source);

@@ -35,4 +35,4 @@ export function changedTriggers(one: Triggers, other: Triggers): readonly string
 }
 
 export const hasTriggers = (triggers: Triggers): boolean =>
-  changedTriggers({}, triggers).length > 0;
+  Object.values(pickTriggers(triggers)).some(Boolean);
