@@ -20,13 +20,7 @@ export function idleNodes(
   view: ClusterView,
   includes: (node: NodeRecord) => boolean = () => true,
 ): IdleNodes {
-  const nodes = capacitiesOf({ view })
-    .map((one) => ({
-      ...one,
-      machines: null,
-      node: { ...one.node, liveness: "alive", drain: null } as const,
-    }))
-    .filter((one) => closedTo(one) === null && includes(one.node));
+  const nodes = openCapacities(view).filter((one) => includes(one.node));
   const units = new MissingUnits(view);
   const obstacleOn = (one: Capacity, demand: Demand) => idleObstacle(one, demand, units);
   const describe = (demand: Demand): string => {
@@ -50,6 +44,26 @@ export function idleNodes(
     unmet: (demand) => known.getOrInsertComputed(demand.key, () => describe(demand)),
     suitableFor: (demand) => suitable.getOrInsertComputed(demand.key, () => findSuitable(demand)),
   };
+}
+
+/** Each schedule of an applied set needs them, and the state is the same for a whole batch. */
+const lastOpen = new WeakMap<
+  ClusterView,
+  { readonly index: number; readonly all: readonly Capacity[] }
+>();
+
+function openCapacities(view: ClusterView): readonly Capacity[] {
+  const last = lastOpen.get(view);
+  if (last?.index === view.appliedIndex) return last.all;
+  const all = capacitiesOf({ view })
+    .map((one) => ({
+      ...one,
+      machines: null,
+      node: { ...one.node, liveness: "alive", drain: null } as const,
+    }))
+    .filter((one) => closedTo(one) === null);
+  lastOpen.set(view, { index: view.appliedIndex, all });
+  return all;
 }
 
 /** Why a node could not run such a job even if it were idle; empty if it could, or may soon. */

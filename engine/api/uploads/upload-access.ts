@@ -23,6 +23,9 @@ export function uploadsNamedBy(view: ClusterView, body: CommandBody): readonly s
   if (body.kind === "submit-flow") return body.flow.jobs.flatMap((job) => newBlobsOf(view, job));
   if (body.kind === "put-template") return uploadsOfTemplate(body.definition);
   if (body.kind !== "put-schedule") return [];
+  const named = body.order.jobs.flatMap(({ spec }) => blobsOf(spec));
+  // Finding the earlier uploads reads the changes of all schedules.
+  if (named.length === 0) return [];
   // A new owner needs its own permission for every upload. An administrator can read them anyway.
   const before =
     body.takeOver && !body.mayUseAll
@@ -30,7 +33,7 @@ export function uploadsNamedBy(view: ClusterView, body: CommandBody): readonly s
       : (view.upward.schedules(view).get(body.name)?.jobs ?? []);
   const earlier = body.mayUseAll ? earlierUploads(view, body.name) : [];
   const kept = new Set([...before.flatMap(({ spec }) => blobsOf(spec)), ...earlier]);
-  return body.order.jobs.flatMap(({ spec }) => blobsOf(spec)).filter((hash) => !kept.has(hash));
+  return named.filter((hash) => !kept.has(hash));
 }
 
 /** The uploads of a schedule's recent definitions that are still stored, whoever owned them. */

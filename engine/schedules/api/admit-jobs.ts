@@ -11,16 +11,19 @@ import { secretsOf } from "../../model/job-spec.ts";
 import { removedField } from "../../model/jobs/removed-fields.ts";
 import { withoutNone } from "../../model/notifications/receiver.ts";
 import type { DefaultValues } from "../../state/defaults/job-defaults.ts";
-import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
+import { type NamedSpec, orderFlow } from "../../state/flows/bind-flow.ts";
 import { decodeSpec, encodeSpec } from "../../state/jobs/spec-codec.ts";
 import type { ScheduledJob } from "../state/schedule.ts";
+
+/** `specs` are the same jobs, decoded. */
+type Admitted = { readonly jobs: readonly ScheduledJob[]; readonly specs: readonly NamedSpec[] };
 
 /** Validates the jobs of a schedule. With `undoesRemoval`, they must come from its recorded changes. */
 export function admitJobs(
   { replica, notifications }: ApiContext,
-  { name: flowId, jobs }: Pick<DefinitionMessage, "name" | "jobs">,
+  { jobs }: Pick<DefinitionMessage, "jobs">,
   { defaults = defaultsFor(replica.view), undoesRemoval = false } = {},
-): Result<readonly ScheduledJob[], NlError> {
+): Result<Admitted, NlError> {
   const admit = undoesRemoval ? admitRestored : admitSpec;
   const admitted: ScheduledJob[] = [];
   const specs: NamedSpec[] = [];
@@ -36,8 +39,8 @@ export function admitJobs(
     admitted.push({ name, spec: canonical, secrets });
     specs.push({ name, spec: decoded.value });
   }
-  const bound = bindFlow({ flowId, name: flowId, jobs: specs });
-  return bound.ok ? ok(admitted) : err(flowRejection(bound.error));
+  const ordered = orderFlow(specs);
+  return ordered.ok ? ok({ jobs: admitted, specs }) : err(flowRejection(ordered.error));
 }
 
 /** A spec with a removed field was validated when it was first stored. */

@@ -37,9 +37,9 @@ export async function jobsWithValues(
   const rendered = await renderJobs({ name, source }, given);
   if (!rendered.ok) return rendered;
   if (await hasDefaults(schedule, rendered.value.jobs)) return ok(undefined);
-  const admitted = admitJobs(context, { name, jobs: rendered.value.jobs });
+  const admitted = admitJobs(context, rendered.value);
   if (!admitted.ok) return admitted;
-  const jobs = admitted.value;
+  const { jobs } = admitted.value;
   const rejection = rejectSize(name, jobs) ?? rejectNewUpload(schedule, jobs);
   if (rejection !== null) return err(rejection);
   const secrets = jobs.flatMap((job) => job.secrets);

@@ -21,21 +21,19 @@ import type { ApiContext } from "../../api/pipeline/context.ts";
 import { proposeOne } from "../../api/pipeline/propose.ts";
 import { rejectOverLimit } from "../../api/quotas/record-limits.ts";
 import { mayUseAll } from "../../api/secrets/secrets.ts";
-import { specError } from "../../documents/jobs/spec-error.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { DEFAULT_CLIENT_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
-import type { UnixMillis } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import { markSpec } from "../../state/access/restricted-spec.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { type DefaultValues, NO_DEFAULTS } from "../../state/defaults/job-defaults.ts";
+import type { NamedSpec } from "../../state/flows/bind-flow.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
-import { type Calendar, isExcepted, nextInstant } from "../calendar/instants.ts";
-import { afterLast, plannedInstant, plannedWall } from "../calendar/planned-time.ts";
+import { nextInstant } from "../calendar/instants.ts";
 import { storedAccept } from "../documents/empty-sandbox.ts";
 import { rejectOptions } from "../documents/option-syntax.ts";
 import { rejectSchedule } from "../documents/schedule-rules.ts";
@@ -48,16 +46,15 @@ import {
   pickOptions,
   preservedOptions,
 } from "../model/schedule-options.ts";
-import { changedTriggers, pickTriggers } from "../model/triggers.ts";
+import { pickTriggers } from "../model/triggers.ts";
 import { failureReceivers } from "../state/alerts/named-receivers.ts";
-import { allHeirs, declaredTiming, rejectNeeds } from "../state/needs-graph.ts";
+import { allHeirs, rejectNeeds } from "../state/needs-graph.ts";
 import type { PutSchedule } from "../state/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../state/schedule.ts";
 import { scheduledSpecs } from "../state/start-run.ts";
 import { admitJobs } from "./admit-jobs.ts";
-import { compareSchedule, isSameTime } from "./compare-schedule.ts";
+import { compareSchedule } from "./compare-schedule.ts";
 import { editEffects } from "./edits/edit-effects.ts";
-import { intervalStart } from "./interval-start.ts";
 import { preserveJobFields } from "./preserve-job-fields.ts";
 import { recordedJobs } from "./recorded-changes.ts";
 import { rejectChecks } from "./reject-checks.ts";
@@ -65,6 +62,9 @@ import { rejectKeep } from "./reject-keep.ts";
 import { previewMessage, withDefaults } from "./schedule-message.ts";
 import { changedOrigin, rejectOrigin, storeOrigin } from "./schedule-origin.ts";
 import { renderJobs } from "./schedule-parameters.ts";
+import { timesAfter } from "./times-after.ts";
+
+type Compared = { readonly body: PutSchedule; readonly change: string };
 
 /**
  * Runs on the leader, which computes the first run time. An unchanged schedule is not edited.
@@ -85,8 +85,10 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
   const wanted = { ...rendered.value, known, takeOver, companions, clientLevel, undoesRemoval };
   const planned = commandFor(context, caller, wanted);
   if (!planned.ok) return planned;
-  const { owner, body } = planned.value;
+  const { owner, body, specs } = planned.value;
   const earlier = new Set(dryRun ? others?.names : []);
+  const principal = authorOf(owner.principal);
+  const { change, fields } = compareSchedule(view, body, principal);
   // Also for a dry run, which proposes nothing.
   const rejection =
     rejectProject(body.project) ??
@@ -95,15 +97,13 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
     rejectSize(body) ??
     rejectKeep(view, body) ??
     rejectOverLimit(view, owner, body) ??
-    rejectAccess(view, owner, body) ??
+    rejectAccess(view, owner, { body, change }) ??
     undeliverable ??
     rejectTriggers(view, owner, { body, earlier });
   if (rejection !== null) return err(rejection);
-  const principal = authorOf(owner.principal);
-  const { change, fields } = compareSchedule(view, body, principal);
   const failed =
     rejectTiming(view, caller, { body, known, principal, fields }) ??
-    rejectChecks(view, body, { request, fields });
+    rejectChecks(view, body, { request, fields, specs });
   if (failed !== null) return err(failed);
   const previousOwner = change === "same" ? "" : previousOwnerOf(known, principal);
   const { dropped, effects } = editEffects(view, {
@@ -256,12 +256,14 @@ type Wanted = {
   readonly companions: readonly Schedule[];
 };
 
+type Decoded = { readonly specs: readonly NamedSpec[] };
+
 /** The log command, and the user in whose name it is proposed. */
 function commandFor(
   context: ApiContext,
   caller: Caller,
   wanted: Wanted,
-): Result<{ readonly owner: Caller; readonly body: PutSchedule }, NlError> {
+): Result<Decoded & { readonly owner: Caller; readonly body: PutSchedule }, NlError> {
   const { message, parameters, known, takeOver, clientLevel } = wanted;
   const { view } = context.replica;
   const isTakeOver = takeOver && known !== undefined && !isOwner(caller, known);
@@ -272,7 +274,8 @@ function commandFor(
   if (!whole.ok) return whole;
   const ordered = orderOf(context, whole.value, wanted);
   if (!ordered.ok) return ordered;
-  const { order } = ordered.value;
+  const { specs, ...command } = ordered.value;
+  const { order } = command;
   const { source, project } = message;
   const kept = isTakeOver ? undefined : known;
   const owned = ownedAfter(view, caller, { known: kept, jobs: order.jobs, source });
@@ -285,7 +288,7 @@ function commandFor(
   // A team that was preserved for the client was chosen by the previous owner.
   const team = known === undefined || isOwner(owner, known) ? order.team : message.team;
   const body: PutSchedule = {
-    ...ordered.value,
+    ...command,
     order: { ...order, jobs, team },
     mayUseAll: mayUseAll(owner),
     parameters,
@@ -294,7 +297,7 @@ function commandFor(
     project,
     ...changedOrigin(view, caller, { ...wanted, principal: authorOf(owner.principal) }),
   };
-  return ok({ owner, body });
+  return ok({ owner, body, specs });
 }
 
 /** An undo takes its jobs from the record, because those have the job defaults of their time. */
@@ -374,11 +377,15 @@ function rejectSize({ name, order, source = "", parameters = "" }: PutSchedule):
 }
 
 /** An unchanged schedule keeps the rights that it was stored with, so only a change is checked. */
-function rejectAccess(view: ClusterView, owner: Caller, body: PutSchedule): NlError | null {
+function rejectAccess(
+  view: ClusterView,
+  owner: Caller,
+  { body, change }: Compared,
+): NlError | null {
+  if (change === "same") return null;
   const { jobs, webhook } = body.order;
   const secrets = [...jobs.flatMap((job) => job.secrets), ...(webhook ? [webhook.secret] : [])];
   const author = { state: view, principal: authorOf(owner.principal) };
-  if (compareSchedule(view, body, author.principal).change === "same") return null;
   const rejection = rejectSecrets(author, { secrets }, body.mayUseAll);
   return rejection === null ? rejectLesserWork(owner, view, jobs) : rejectionError(rejection);
 }
@@ -415,18 +422,19 @@ function orderOf(
   context: ApiContext,
   message: DefinitionMessage,
   stored: Pick<Wanted, "known" | "companions" | "defaults" | "undoesRemoval">,
-): Result<Omit<PutSchedule, "mayUseAll">, NlError> {
+): Result<Decoded & Omit<PutSchedule, "mayUseAll">, NlError> {
   const { name, timezone, paused = null } = message;
   const when = whenFromWire(message);
   const options = admitOptions(context.replica.view, message);
   if (!options.ok) return options;
   const { run, ...grouped } = groupOptions(options.value);
-  const jobs = admitJobs(context, message, stored);
-  if (!jobs.ok) return jobs;
+  const admitted = admitJobs(context, message, stored);
+  if (!admitted.ok) return admitted;
+  const { jobs, specs } = admitted.value;
   const triggers = parseTriggers(pickTriggers(message.triggers));
   if (!triggers.ok) return err(badSpec(triggers.error));
   const rules = { ...triggers.value, ...run, name, when, timezone, paused };
-  const error = rejectSchedule({ ...rules, jobs: scheduledSpecs(jobs.value) });
+  const error = rejectSchedule({ ...rules, jobs: specs });
   if (error !== null) return err(badSpec(error));
   const times = timesAfter(
     stored,
@@ -435,7 +443,7 @@ function orderOf(
   );
   if (!times.ok) return times;
   const { nextAt, nextWall, ...calendar } = times.value;
-  const order = { ...calendar, ...run, jobs: jobs.value };
+  const order = { ...calendar, ...run, jobs };
   return ok({
     kind: "put-schedule",
     name,
@@ -445,6 +453,7 @@ function orderOf(
     nextWall,
     timeAheadMillis: context.replica.timeAheadMillis(),
     ...grouped,
+    specs,
   });
 }
 
@@ -453,39 +462,12 @@ function admitOptions(
   message: DefinitionMessage,
 ): Result<ScheduleOptions, NlError> {
   const options = pickOptions(message);
-  for (const option of changedOptions(options, {})) {
+  const given = changedOptions(options, {});
+  if (given.length === 0) return ok(options);
+  for (const option of given) {
     const tooOld = needsLevel(view, option.path, option);
     if (tooOld !== null) return err(tooOld);
   }
   const error = rejectOptions(options);
   return error === null ? ok(options) : err(badSpec(error));
-}
-
-/** The run times continue unchanged unless the timing itself has changed. */
-export function timesAfter(
-  { known, companions }: Pick<Wanted, "known" | "companions">,
-  wanted: Omit<Calendar, "startsAt">,
-  now: UnixMillis,
-): Result<Calendar & Pick<Schedule, "nextAt" | "nextWall">, NlError> {
-  if (known === undefined || !isSameTime(declaredTiming(known), wanted)) {
-    const { when } = wanted;
-    const startsAt = when.kind === "every" ? intervalStart(when.everyMillis, companions, now) : now;
-    const nextAt = nextInstant({ ...wanted, startsAt }, now);
-    const isPast = nextAt === null && wanted.when.kind !== "none";
-    return isPast
-      ? err(badSpec(specError("at", "is in the past")))
-      : ok({ ...wanted, startsAt, nextAt, nextWall: plannedWall(wanted, nextAt) });
-  }
-  const calendar = { ...wanted, startsAt: known.startsAt };
-  const planned = plannedInstant(known);
-  if (!changedTriggers(known, wanted).includes("except")) {
-    const nextAt = planned && afterLast(known, planned);
-    return ok({ ...calendar, nextAt, nextWall: plannedWall(calendar, planned) });
-  }
-  // A time that is overdue stays due when only the excepted dates change.
-  const first = nextInstant(calendar, Math.min(now, (planned ?? now) - 1) as UnixMillis);
-  // Only a date that was excepted can bring an earlier time. Any other has run, by other rules.
-  const hasRun = first !== null && planned !== null && !isExcepted(known, first);
-  const nextAt = hasRun ? nextInstant(calendar, (planned - 1) as UnixMillis) : first;
-  return ok({ ...calendar, nextAt, nextWall: plannedWall(calendar, nextAt) });
 }

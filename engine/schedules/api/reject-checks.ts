@@ -3,6 +3,7 @@ import { checkError, errorsAmong } from "../../documents/checks.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { isCrontabLine } from "../../model/jobs/spec-kinds.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import type { NamedSpec } from "../../state/flows/bind-flow.ts";
 import { emptySandbox } from "../documents/empty-sandbox.ts";
 import {
   type FindNeed,
@@ -21,6 +22,8 @@ type Put = {
   readonly fields: readonly string[];
   /** The present definition, if the caller could not correct its errors. They are then ignored. */
   readonly present?: PutSchedule;
+  /** The jobs of the definition, if the caller has decoded them. */
+  readonly specs?: readonly NamedSpec[];
 };
 
 /** By the list of a stored schedule, so that a request does not decode the steps of all its needs. */
@@ -30,14 +33,14 @@ const STEP_FACTS = new WeakMap<readonly ScheduledJob[], ReturnType<typeof stepFa
 export function rejectChecks(
   view: ClusterView,
   body: PutSchedule,
-  { request, fields, present }: Put,
+  { request, fields, present, specs }: Put,
 ): NlError | null {
   if (request.restores !== undefined || fields.join() === "paused") return null;
   // In a dry run, the stored versions of these will have been replaced.
   const planned = new Set(request.dryRun ? request.planned?.names : []);
   const revised = new Set(request.revised?.names);
   const { name } = body;
-  const wanted = definitionIn(body);
+  const wanted = definitionIn(body, specs);
   // The sync of a crontab has nobody to answer an error.
   if (wanted.jobs.some(({ spec }) => isCrontabLine(spec))) return null;
   const before: FindNeed = (id) => (planned.has(id) ? undefined : storedFacts(view, id));
@@ -60,11 +63,11 @@ export function rejectChecks(
   return null;
 }
 
-const definitionIn = (body: PutSchedule) => ({
+const definitionIn = (body: PutSchedule, jobs = scheduledSpecs(body.order.jobs)) => ({
   ...body.order,
   ...optionsOf(body),
   name: body.name,
-  jobs: scheduledSpecs(body.order.jobs),
+  jobs,
 });
 
 const ownErrors = (schedule: ReturnType<typeof definitionIn>, find: FindNeed) => [

@@ -28,10 +28,11 @@ import { SCHEDULE, type Schedule } from "../state/schedule.ts";
 import { scheduledSpecs } from "../state/start-run.ts";
 import { compareSchedule } from "./compare-schedule.ts";
 import { editEffects } from "./edits/edit-effects.ts";
-import { firstTime, timesAfter } from "./put-schedule.ts";
+import { firstTime } from "./put-schedule.ts";
 import { rejectChecks } from "./reject-checks.ts";
 import { retryOvertaken } from "./retry-overtaken.ts";
 import { rejectOutsider } from "./schedule-access.ts";
+import { timesAfter } from "./times-after.ts";
 
 /**
  * Runs on the leader. The request can express nothing but times. Every other field is copied from

@@ -34,21 +34,12 @@ export type FlowError =
  * become ids; any other value must be the id of a job outside the flow.
  */
 export function bindFlow({ flowId, name, jobs }: UnboundFlow): Result<SubmittedFlow, FlowError> {
-  const ids = new Map(jobs.map((job, i) => [job.name, elementId(flowId, i)]));
-  if (ids.size < jobs.length) {
-    const names = jobs.map((job) => job.name);
-    const twice = names.find((one, i) => names.indexOf(one) !== i);
-    return err({ kind: "twice", name: twice ?? "" });
-  }
-  const early = afterFinally(jobs);
-  if (early !== null) return err(early);
-  const ordered = inOrder(jobs);
+  const ordered = orderFlow(jobs);
   if (!ordered.ok) return ordered;
+  const ids = new Map(jobs.map((job, i) => [job.name, elementId(flowId, i)]));
   const bound: SubmittedFlow["jobs"][number][] = [];
   for (const { name: member, spec, ...rerun } of ordered.value) {
     const after = spec.after.map(({ job, when }) => ({ job: ids.get(job) ?? job, when }));
-    const unknown = after.find(({ job }) => !isJobId(job));
-    if (unknown !== undefined) return err({ kind: "unknown", name: member, after: unknown.job });
     const jobId = ids.get(member) ?? elementId(flowId, 0);
     const secrets = secretsOf(spec);
     const withIds = renameItemsSource({ ...spec, after }, (job) => ids.get(job) ?? job);
@@ -56,6 +47,24 @@ export function bindFlow({ flowId, name, jobs }: UnboundFlow): Result<SubmittedF
     bound.push(secrets.length === 0 ? submitted : { ...submitted, secrets });
   }
   return ok({ flowId, name, jobs: bound });
+}
+
+/** Sorts the jobs topologically, and finds every error for which they cannot be bound. */
+export function orderFlow(jobs: readonly NamedSpec[]): Result<readonly NamedSpec[], FlowError> {
+  const names = new Set<string>();
+  for (const { name } of jobs) {
+    if (names.has(name)) return err({ kind: "twice", name });
+    names.add(name);
+  }
+  const early = afterFinally(jobs);
+  if (early !== null) return err(early);
+  const ordered = inOrder(jobs);
+  if (!ordered.ok) return ordered;
+  for (const { name, spec } of ordered.value) {
+    const unknown = spec.after.find(({ job }) => !names.has(job) && !isJobId(job));
+    if (unknown !== undefined) return err({ kind: "unknown", name, after: unknown.job });
+  }
+  return ordered;
 }
 
 /** The two steps would wait for each other. */
