@@ -8,6 +8,8 @@ import { jobCost, RECORD_COSTS } from "../../state/store/record-costs.ts";
 
 /** Keeps what users add within the memory budget, including what is proposed but not yet applied. */
 export class MemoryAdmission {
+  /** They have passed the check of what schedules keep, but may not be in the state yet. */
+  readonly proposedSchedules = new Set<Extract<CommandBody, { kind: "put-schedule" }>>();
   readonly #isFreeing: () => boolean;
   #proposedBytes = 0;
 

@@ -5,6 +5,7 @@ import { UnaryCalls } from "../../client/unary-calls.ts";
 import { assert } from "../../lib/assert.ts";
 import { OLDEST_LEVEL } from "../../model/feature-level.ts";
 import * as removedFields from "../../model/jobs/removed-fields.ts";
+import { overrideLimits } from "../../model/limits.ts";
 import { readSchedule } from "../documents/read-schedule.ts";
 import { parseSchedule } from "../documents/schedule-document.ts";
 import { NeedsIndex } from "../state/needs-index.ts";
@@ -49,6 +50,30 @@ test("a client reads the cluster's status once for many schedules with needs", a
   }
 
   expect(calls.mock.calls.filter(([rpc]) => rpc === ClusterService.getStatus)).toHaveLength(1);
+});
+
+test.each([
+  { kind: "kept runs", keep: 1_000, runRecords: 1 },
+  { kind: "histories", keep: undefined, runRecords: 4_000 },
+])("the $kind of schedules that are put at once share the memory budget", async (row) => {
+  const { keep, runRecords } = row;
+  using _ = overrideLimits({ reservedMemoryBytes: 2 ** 50, smallestBudgetBytes: 6e6, runRecords });
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  const client = await cluster.client();
+  const put = async (name: string) => {
+    const fields = { driver: "auto", run: "true", every: "365d", keep };
+    const answer = await client.putSchedule(value(parseSchedule(name, fields)), false);
+    return answer.ok || answer.error.message.replace(/.*of the (memory budget).*/, "$1");
+  };
+
+  const together = await Promise.all(["a", "b", "c", "d"].map(put));
+  const later = await put("c");
+  value(await client.removeSchedule("a"));
+
+  expect(together).toEqual([true, true, "memory budget", "memory budget"]);
+  expect(later).toBe("memory budget");
+  expect(await put("c")).toBe(true);
 });
 
 test("the order of variables is no change, also with parameters", async () => {

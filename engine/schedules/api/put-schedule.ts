@@ -95,7 +95,7 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
     rejectOrigin(body.origin) ??
     rejectWithoutProject(caller, body, known) ??
     rejectSize(body) ??
-    rejectKeep(view, body) ??
+    rejectKeep(view, body, context.memory.proposedSchedules) ??
     rejectOverLimit(view, owner, body) ??
     rejectAccess(view, owner, { body, change }) ??
     undeliverable ??
@@ -138,14 +138,20 @@ function previewOf(
   return { preview: { ...previewMessage(body, principal, known), ...receivers } };
 }
 
-const store = (
+/** Nothing may be awaited between `rejectKeep` and this, or two requests could claim the same memory. */
+function store(
   context: ApiContext,
   owner: Caller,
-  { body, change }: { readonly body: PutSchedule; readonly change: string },
-): ReturnType<typeof storeOrigin> =>
-  change === "same"
-    ? storeOrigin(context, owner, body)
-    : proposeOne(context, owner, { body, subject: `setting schedule ${body.name}` });
+  { body, change }: Compared,
+): ReturnType<typeof storeOrigin> {
+  if (change === "same") return storeOrigin(context, owner, body);
+  const { proposedSchedules } = context.memory;
+  proposedSchedules.add(body);
+  const subject = `setting schedule ${body.name}`;
+  return proposeOne(context, owner, { body, subject }).finally(() =>
+    proposedSchedules.delete(body),
+  );
+}
 
 /** Its edits and undos send back a stored definition, without the parts that it could not read. */
 const clientTooOld = (level: number): NlError =>

@@ -14,14 +14,20 @@ import { scheduledSpecs } from "../state/start-run.ts";
 /** Some jobs, and their memory. */
 type Amount = { readonly count: number; readonly bytes: number };
 
+/** The changes that have been accepted, but may not be in the state yet. */
+type Proposed = ReadonlySet<PutSchedule>;
+
 const NOTHING: Amount = { count: 0, bytes: 0 };
 const YEAR_MILLIS = 365 * 86_400_000;
 
 const runs = new WeakMap<ScheduleSpec["jobs"], Amount>();
 
 /** Rejects a schedule whose runs could not be kept. An edit that keeps no more than before always passes. */
-export const rejectKeep = (view: ClusterView, put: PutSchedule): NlError | null =>
-  rejectCount(view, put) ?? rejectMemory(view, put);
+export const rejectKeep = (
+  view: ClusterView,
+  put: PutSchedule,
+  proposed: Proposed = new Set(),
+): NlError | null => rejectCount(view, put) ?? rejectMemory(view, put, proposed);
 
 function rejectCount(view: ClusterView, { name, order }: PutSchedule): NlError | null {
   const { keepRuns, jobs } = order;
@@ -37,14 +43,19 @@ function rejectCount(view: ClusterView, { name, order }: PutSchedule): NlError |
   );
 }
 
-function rejectMemory(view: ClusterView, { name, order }: PutSchedule): NlError | null {
+function rejectMemory(
+  view: ClusterView,
+  { name, order }: PutSchedule,
+  proposed: Proposed,
+): NlError | null {
   const schedules = view.records(SCHEDULE);
   const [budget, before, own] = [memoryBudget(view), schedules.get(name), keptBy(order)];
   if (budget === null || (before && own.bytes <= keptBy(before).bytes)) return null;
-  let all = own;
-  for (const other of schedules.values())
-    if (hasKeep(other) && other !== before) all = sum(all, keptBy(other));
-  const recordBytes = (schedules.size + (before ? 0 : 1)) * LIMITS.runRecords * RUN_RECORD_BYTES;
+  const all = keptByName(view, proposed).set(name, own).values().reduce(sum);
+  const added = new Set([name]);
+  for (const other of proposed) added.add(other.name);
+  const count = schedules.size + added.difference(schedules).size;
+  const recordBytes = count * LIMITS.runRecords * RUN_RECORD_BYTES;
   // No more finished jobs are ever stored.
   const bytes = recordBytes + all.bytes * Math.min(1, LIMITS.finishedJobs / all.count);
   if (bytes <= BUDGET_SHARES.schedules * budget.bytes) return null;
@@ -54,6 +65,18 @@ function rejectMemory(view: ClusterView, { name, order }: PutSchedule): NlError 
       `but may use only ${100 * BUDGET_SHARES.schedules}% of the ${budgetText(budget)}`,
     `lower keep, remove schedules, or give ${budget.nodeId} more memory (nl help limits)`,
   );
+}
+
+/** A proposal can still fail, so the larger of the stored and the proposed amount counts. */
+function keptByName(view: ClusterView, proposed: Proposed): Map<string, Amount> {
+  const kept = new Map<string, Amount>();
+  for (const one of view.records(SCHEDULE).values())
+    if (hasKeep(one)) kept.set(one.id, keptBy(one));
+  for (const { name, order } of proposed) {
+    const amount = keptBy(order);
+    if (amount.bytes > (kept.get(name)?.bytes ?? 0)) kept.set(name, amount);
+  }
+  return kept;
 }
 
 /** A period counts as nothing for the runs that a trigger starts, whose frequency is unknown. */
