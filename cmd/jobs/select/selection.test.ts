@@ -291,8 +291,10 @@ test("nl logs SCHEDULE makes one call before it reads", async () => {
 
   await nl("logs counted");
 
-  const reads = Array.from({ length: 3 }, () => "Jobs/ReadOutput");
-  expect(calls.map(({ method }) => method)).toEqual(["Selection/SelectJobs", ...reads]);
+  // One read is for the job, and one for both elements of the array.
+  const [first, ...reads] = calls.map(({ method }) => method);
+  expect(first).toBe("Selection/SelectJobs");
+  expect(reads.toSorted()).toEqual(["Calls/WaitElements", "Jobs/ReadOutput"]);
 });
 
 test("a run is no success until the steps after a repaired one have run", async () => {

@@ -51,7 +51,8 @@ export function jobCalls(calls: UnaryCalls) {
     selectJobs: (selector: Selector) => selectJobs(calls, selector),
     /** The next finished elements of an array. Pass `next` and `open` on to the following call. */
     waitElements: (request: WaitElementsRequest, signal: AbortSignal) =>
-      calls.call(CallsService.waitElements, request, { signal }),
+      // As for a stream of output, the feature level is not read first.
+      calls.call(CallsService.waitElements, request, { signal, level: 0 }),
     cancelJob: (jobId: string) => cancelJob(calls, jobId),
     /** Submits an idle copy of a finished job for `runProgram`. `writeInput` keeps it alive. */
     debugJob: (request: DebugJobRequest) => calls.call(JobsService.debugJob, request),
