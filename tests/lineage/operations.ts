@@ -239,11 +239,10 @@ const rerunWholeFlow: Operation = async (world) => {
   const subject = pickSubject(world);
   const request = { flow: subject.flowIds.at(-1) ?? "", newFlowId: world.newId() };
   world.trace.push(`nl flow rerun ${request.flow}`);
-  const { model } = subject;
-  const isRerunning = model.works.some((work) => !work.end && work !== model.of(work.step)[0]);
+  const isUnfinished = subject.model.works.some((work) => !work.end);
   const rerun = await rerunFlow(world.nl.context, ALICE, RerunFlowRequest.fromPartial(request));
   if (!world.hasDeletions(subject))
-    world.expect("a full rerun is accepted", rerun.ok, !isRerunning);
+    world.expect("a full rerun is accepted", rerun.ok, !isUnfinished);
   if (!rerun.ok) return;
   subject.isSuperseded = true;
   world.addFlow(request.newFlowId, subject.at).round = subject.round;

@@ -22,6 +22,8 @@ test(
     );
     // The scheduler enforces this one, and its own tests reach it.
     neverFull.delete("oversubscribedAttempts");
+    // These set the size of the memory budget, and bound no table.
+    for (const name of ["reservedMemoryBytes", "smallestBudgetBytes"]) neverFull.delete(name);
     // Only the frozen machine fills these.
     for (const name of ["flows", "recentFirings", "unstartedRuns"]) neverFull.delete(name);
 

@@ -70,7 +70,7 @@ export class OldTeamWork {
     if (this.#failedIds.length === 0) await this.#cluster.addWorkerWithLowDisk(FULL_NODE);
     const { schedule = "", ...others } = await this.#read(now, env);
     const { schedule: stored = "", ...storedOthers } = this.#stored;
-    expect(others).toEqual(storedOthers);
+    expect(asValues(others)).toEqual(asValues(storedOthers));
     // A later release may add fields to a job's spec, and level 15 writes out the former kill_mode.
     const definition = Bun.YAML.parse(schedule.replace("killMode: stop", 'killMode: ""'));
     expect(definition).toMatchObject(z.looseObject({}).parse(Bun.YAML.parse(stored)));
@@ -184,6 +184,12 @@ export class OldTeamWork {
 
 const jobOf = async (program: LocalCluster, day: string): Promise<string> =>
   (await output(program, ["ps", "--all", "-q", "etl", "--date", day], AS_TEAM)).trim();
+
+/** Releases print the keys of a JSON object in different orders. The log is no JSON. */
+const asValues = ({ log, ...printed }: Stored): readonly unknown[] => [
+  log,
+  ...Object.values(printed).map((text) => JSON.parse(text)),
+];
 
 /** That team is created concurrently, so the first read may or may not list it. */
 function withoutLoadTeam(teams = ""): string {
