@@ -1,4 +1,5 @@
 import { err, ok, type Result, succeeds } from "../../../lib/result.ts";
+import { errnoText } from "../../libc.ts";
 import { Changes } from "../../tasks/changes.ts";
 import { ElementMeters } from "../../usage/element-meters.ts";
 import { OpenKernelFiles } from "../../usage/kernel-files.ts";
@@ -169,7 +170,9 @@ export class WarmSandbox {
   /** Why the starter has failed, or could not set up an element. */
   #explainError(): string {
     const failure = parseFailure(this.#error);
-    return (failure && this.#steps?.explain(failure)) ?? this.#error.trim();
+    // The starter has no C library, so it prints the number of an error.
+    const text = this.#error.trim().replace(/(?<=: )error (\d+)$/, (_, errno) => errnoText(+errno));
+    return (failure && this.#steps?.explain(failure)) ?? text;
   }
 
   /** The starter gets nothing that the job supplied, except its mounts. */
