@@ -11,6 +11,9 @@ import { idleNodes } from "./unmet-demands.ts";
 /** A large batch is not worth decoding twice, so only this many of its specs are. */
 const SAMPLES_MAX = 16;
 
+/** Equal submissions share their admitted bytes, so a series of them is decoded once. */
+let last: { readonly bytes: Uint8Array; readonly spec: JobSpec | null } | undefined;
+
 /** A warning if a node that suits one of these jobs cannot enforce the memory that it specifies. */
 export function unenforcedMemory(
   view: ClusterView,
@@ -18,9 +21,9 @@ export function unenforcedMemory(
   principal: string,
 ): string | undefined {
   for (const bytes of samplesOf(jobs)) {
-    const spec = decodeSpec(new Uint8Array(bytes));
-    if (!spec.ok || !specifiesLimit(spec.value, "memory")) continue;
-    const isUnable = (node: NodeRecord): boolean => lacksLimit(node, spec.value);
+    const spec = limitedSpec(bytes);
+    if (spec === null) continue;
+    const isUnable = (node: NodeRecord): boolean => lacksLimit(node, spec);
     if (!view.nodes.values().some(isUnable)) continue;
     const nodes = idleNodes(view, isUnable).suitableFor(readDemand(bytes, principal));
     if (nodes.length === 0) continue;
@@ -28,6 +31,15 @@ export function unenforcedMemory(
     return `memory is reserved, but ${names} cannot enforce it as a limit; see nl doctor`;
   }
   return undefined;
+}
+
+/** Null if the spec has no memory limit. */
+function limitedSpec(bytes: Uint8Array): JobSpec | null {
+  if (last?.bytes !== bytes) {
+    const spec = decodeSpec(new Uint8Array(bytes));
+    last = { bytes, spec: spec.ok && specifiesLimit(spec.value, "memory") ? spec.value : null };
+  }
+  return last.spec;
 }
 
 /** All specs of a small batch, and otherwise the first of each size. */
