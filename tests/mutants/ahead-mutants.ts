@@ -186,8 +186,8 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
   }),
   node("A28", "a task host starts a waiting attempt one turn early", {
     file: WAITING,
-    find: ".length < slots;",
-    replace: ".length <= slots;",
+    find: "let freeSlots = slots;",
+    replace: "let freeSlots = slots + 1;",
   }),
   node("A29", "an early start does not name the queued attempts ahead of it", {
     file: "engine/executor/early-starts.ts",
