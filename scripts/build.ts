@@ -130,13 +130,22 @@ async function build(outfile: string, runtime: Runtime): Promise<void> {
     minify: { whitespace: true, syntax: true, identifiers: false },
     bytecode: true,
     splitting: true,
+    // Otherwise a command loads about 150 chunks, most of them one small module.
+    minChunkSize: 16 * 1024,
     define: {
       "process.env.NODE_ENV": '"production"',
       // Otherwise the paths of the build machine remain in dependencies, and builds differ.
       __dirname: '"/$bunfs/root"',
       __filename: '"/$bunfs/root/nl"',
     },
-    compile: { outfile, autoloadDotenv: false, autoloadBunfig: false, ...runtime },
+    compile: {
+      outfile,
+      autoloadDotenv: false,
+      autoloadBunfig: false,
+      // From `record-bytecode-order.ts`.
+      bytecodeOrder: join(root, "scripts/bytecode.order"),
+      ...runtime,
+    },
     plugins: [withoutDevtools, nativeWidth, lightGrpc, pageIsMade, fixedCommit, otherLimits],
   });
   for (const log of result.logs) console.error(log);

@@ -3,9 +3,19 @@ import type { AnyColumn, JsonOf, MessageOf, Rules, Shape } from "./record-table.
 
 type Convert = (value: unknown) => unknown;
 
-/** The function from a message to its record. It reads the table once, not for each row of a list. */
-export const builderOf = <Table extends AnyColumn>(table: Table) =>
-  (columnBuilder(table.rules) ?? same) as (message: MessageOf<Table>) => JsonOf<Table>;
+/**
+ * The function from a message to its record. It reads the table once, not for each row of a list.
+ * It does so at the first call, because a command imports many records that it does not print.
+ */
+export function builderOf<Table extends AnyColumn>(
+  table: Table,
+): (message: MessageOf<Table>) => JsonOf<Table> {
+  let build: Convert | undefined;
+  return (message) => {
+    build ??= columnBuilder(table.rules) ?? same;
+    return build(message);
+  };
+}
 
 const same: Convert = (value) => value;
 

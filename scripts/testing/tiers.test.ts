@@ -20,7 +20,7 @@ const TOOLS = [
   ...["base-image.ts", "bench.ts", "brief-run.ts", "build.ts", "command-line.ts", "generate.ts"],
   ...["in-system.ts", "install-test-tools.ts", "man.ts"],
   ...["record-golden-log.ts", "release.ts", "replay.ts", "screenshots.ts", "test.ts"],
-  ...["conditions.ts", "test-image.ts"],
+  ...["conditions.ts", "test-image.ts", "record-bytecode-order.ts", "bytecode.order"],
 ].map((name) => `scripts/${name}`);
 
 /** A timeout as the last argument of a test or hook, or for the whole file. */
