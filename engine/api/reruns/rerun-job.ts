@@ -31,7 +31,7 @@ import { rejectDroppedField } from "../jobs/reject-dropped-field.ts";
 import { resolveJob } from "../jobs/resolve-job.ts";
 import { withEnvironment } from "../jobs/submit/admit-environment.ts";
 import { admitJob, submission } from "../jobs/submit/submit-job.ts";
-import { withView } from "../operations/handler.ts";
+import { type ResponseOf, type ViewCall, withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -44,7 +44,7 @@ import {
   repeatingRun,
   unmetConditions,
 } from "./failed-work.ts";
-import { wouldRunTwice } from "./live-work.ts";
+import { inTurn, wouldRunTwice } from "./live-work.ts";
 import { ownWork } from "./own-work.ts";
 import {
   oldApproval,
@@ -56,7 +56,19 @@ import { rerunParameters } from "./rerun-parameters.ts";
 import { mixedInputs, rejectUncertainInputs } from "./uncertain-inputs.ts";
 
 /** The same job once more, for the same owner. Its new id is the idempotency key. */
-export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, request }) => {
+export const rerunJob = withView<"rerunJob">(({ request, ...call }) => {
+  const found = resolveJob(call.view, request.jobId);
+  if (!found.ok) return found;
+  const job = found.value;
+  // The elements of an array do not wait for each other.
+  const work = `${memberOf(call.view, job.id).step.id}/${isElement(job) ? job.links?.index : ""}`;
+  return inTurn(call.context, work, (view) => submitRerun({ ...call, view }, request));
+});
+
+async function submitRerun(
+  { context, caller, view }: ViewCall,
+  request: RerunJobRequest,
+): Promise<Result<ResponseOf<"rerunJob">, NlError>> {
   const found = resolveJob(view, request.jobId);
   if (!found.ok) return found;
   const job = found.value;
@@ -103,7 +115,7 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
     ...(only.length > 0 && mixedInputs(now, job)),
   };
   return ok({ jobId: newJobId, ...submitted.value, remainder });
-});
+}
 
 /** A caller who may not rerun the job learns that, rather than being advised to wait. */
 function unlessLive<T>(
