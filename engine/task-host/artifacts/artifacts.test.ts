@@ -295,3 +295,23 @@ test.each([
   expect<unknown>(collected.failure).toBe(failure);
   expect(collected.note.includes("outputs: optional")).toBe(failure !== null);
 });
+
+test.each([
+  ["only its result", ["dump", "r.json"], "", "missing"],
+  ["a result that its pattern matches", ["*.json", "r.json"], "", null],
+  ["the result that is its only artifact", ["r.json"], "", null],
+  ["a link to a file that is not kept", ["dump", "r.json"], "real", "missing"],
+  ["a link with its file", ["dump", "real", "r.json"], "real", null],
+  ["a link into a volume", ["dump", "r.json"], "/data/real", null],
+])("a job that needs artifacts leaves %s", async (_, artifacts, link, failure) => {
+  const spec = specOf({ artifacts, result: "r.json", upload: "a".repeat(64) });
+  const work = join(directory, UPLOAD_DIRECTORY);
+  mkdirSync(work);
+  await recordUnpackedTime(spec, directory);
+  for (const name of ["r.json", "real"]) writeFileSync(join(work, name), "1");
+  if (link !== "") symlinkSync(link, join(work, "dump"));
+
+  const task = { directory, target: join(directory, "output"), needsArtifacts: true };
+
+  expect<unknown>((await collectArtifacts(spec, task)).failure).toBe(failure);
+});
