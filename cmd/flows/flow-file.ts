@@ -7,6 +7,7 @@ import { nlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
+import { rejectUnpassedVariables } from "../jobs/submit/named-variables.ts";
 import { readDocumentFile, rejectOtherKind } from "../jobs/submit/spec-file.ts";
 import { readParameters } from "../templates/type-flags.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
@@ -63,6 +64,7 @@ async function readSource(
   const run = await withAllErrors(value, async (one) =>
     orLocate(await readRun(one, options), document, { where }),
   );
+  for (const { spec } of run.jobs) rejectUnpassedVariables(spec, context);
   return { ...run, uploads, whole };
 }
 

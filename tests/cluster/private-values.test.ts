@@ -134,7 +134,7 @@ describe("the environment of --here", () => {
   });
 
   test("does not reach a job file, and has a size limit", async () => {
-    writeFileSync(lab.path("job.yaml"), "{here: ., run: 'test -z \"$PLANTED\"'}");
+    writeFileSync(lab.path("job.yaml"), "{here: ., run: 'test -z \"$(printenv PLANTED)\"'}");
     const large = { A: "a".repeat(70_000), B: "b".repeat(70_000) };
 
     const rejected = await cluster.nl(["run", "--here", "--", "true"], { env: large });

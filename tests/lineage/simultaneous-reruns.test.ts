@@ -14,7 +14,12 @@ const RERUNS = {
   job: (nl: ApiCluster, newJobId: JobId) =>
     rerunJob(nl.context, ALICE, { jobId: STEP, newJobId, onlyFailed: false, spec: undefined }),
   flow: (nl: ApiCluster, newFlowId: JobId) =>
-    rerunFlow(nl.context, ALICE, { flow: job(1), newFlowId, onlyFailed: false, options: undefined }),
+    rerunFlow(nl.context, ALICE, {
+      flow: job(1),
+      newFlowId,
+      onlyFailed: false,
+      options: undefined,
+    }),
 };
 
 test.each(["job", "flow"] as const)(

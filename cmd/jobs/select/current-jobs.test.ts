@@ -220,6 +220,72 @@ test.each([
   expect([ran.code, ran.err.includes("while read")]).toEqual([code, code !== 0]);
 });
 
+const SCRIPTS = {
+  "load.sh": "#!/bin/sh\n# Usage: ls | load.sh\nset -e\nwhile read -r x; do echo $x; done\n",
+  "list.sh": "while read -r x; do echo $x; done <list\n",
+  "either.sh": 'if [ "$1" = - ]; then while read -r x; do echo $x; done; fi\n',
+};
+
+test.each([
+  ["sh", true],
+  ["/bin/bash -es one", true],
+  ["python3 - one", true],
+  ["perl -ne print", true],
+  ["psql -h db shop", true],
+  ["sqlite3 shop.db", true],
+  ["sort -u", true],
+  ["load --from=/dev/stdin", true],
+  ["sh -e ./load.sh", true],
+  ["./load.sh", true],
+  ["bash --version", false],
+  ["python3 -u train", false],
+  ["python3 -m http.server", false],
+  ["perl -ne print file", false],
+  ["psql shop -Atc select", false],
+  ["mysql --execute=select", false],
+  ["sqlite3 shop.db vacuum", false],
+  ["sort -u file", false],
+  ["ssh host uptime", false],
+  ["sh ./list.sh", false],
+  ["sh ./either.sh", false],
+  ["wc ./load.sh", false],
+])("with an unread input, %j is rejected: %p", async (command, isRejected) => {
+  const directory = repository.write("scripts", SCRIPTS);
+  const words = ["submit", "--upload", directory, "--", ...command.split(" ")];
+
+  const [unread, empty] = [
+    await repository.nl(words, { inIsUnread: true }),
+    await repository.nl(words, { inIsUnread: false }),
+  ];
+
+  expect([unread.code, empty.code]).toEqual([isRejected ? 2 : 0, 0]);
+  expect(unread.err.includes("would get no input")).toBe(isRejected);
+});
+
+test.each([
+  ['[ -n "$DRY_RUN" ] || rm old', {}, true],
+  ["echo \"it's\" ${DRY_RUN:-0} 'so'", {}, true],
+  ["echo $DRY_RUN", { env: { DRY_RUN: "" } }, false],
+  ["DRY_RUN=0; echo $DRY_RUN", {}, false],
+  ["for DRY_RUN in 0 1; do echo $DRY_RUN; done", {}, false],
+  [". ./settings; echo $DRY_RUN", {}, false],
+  ["ssh host 'echo $DRY_RUN'", {}, false],
+  ['ssh host "echo \\$DRY_RUN"', {}, false],
+  ["echo $UNSET $USER $PATH $NL_JOB_ID # $EMPTY", {}, false],
+])("a file with here and the script %j, %j is rejected: %p", async (run, more, isRejected) => {
+  const env = { DRY_RUN: "1", EMPTY: "", USER: "ci", PATH: "/bin", NL_JOB_ID: "outer" };
+  const job = { here: "/", run, ...more };
+  const start = (line: string, file: object) =>
+    repository.nl(line.split(" "), { env, stdin: JSON.stringify(file) });
+
+  const alone = await start("submit -f -", job);
+  const step = await start("flow run -", { name: "purge", jobs: { job } });
+
+  expect(alone.err.includes("env -u DRY_RUN")).toBe(isRejected);
+  expect(step.err.includes("env -u DRY_RUN")).toBe(isRejected);
+  expect([alone.code, step.code]).toEqual(isRejected ? [2, 2] : [0, 0]);
+});
+
 test("following a filter includes the jobs that have finished", async () => {
   await submit("b=follow", line("a", {}));
 

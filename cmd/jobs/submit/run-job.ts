@@ -62,6 +62,7 @@ export async function runJob({ args, world, detach }: RunJob): Promise<number> {
     const jobId = await idFor(args, client);
     const whole = await completeSpec(await wanted(client), client, { args, world, uploads });
     if (!detach) rejectArray(whole);
+    await rejectInputReader(whole, { args, world });
     const spec = await withLackingInput(whole, client, { args, world });
     await uploads.send(client);
     const submission = {
@@ -121,31 +122,36 @@ async function reportExit(job: Job, client: Client, world: World): Promise<numbe
   return isGivenUp ? EXIT_INTERRUPTED : code;
 }
 
+type InputContext = CommandContext<Pick<RunArgs, "stdin" | "payload" | "upload">>;
+
 /**
- * A script's commands all inherit its pipe, whichever it is meant for. So nl neither reads the
- * input nor rejects the job: only a job that reads it fails.
+ * A script's commands all inherit its pipe, whichever it is meant for. So nl does not read the
+ * input, and only a job that reads it fails.
  */
 export async function withLackingInput(
   spec: JobSpec,
   client: Pick<Client, "getStatus">,
-  { args, world }: CommandContext<Pick<RunArgs, "stdin" | "payload">>,
+  context: InputContext,
 ): Promise<JobSpec> {
-  const isPassed = isAnyGiven(args, ["stdin", "payload"]);
-  if (isPassed || spec.interactive || spec.stdin !== "" || !world.inIsUnread) return spec;
-  if (LOOP_OVER_INPUT.test(spec.command.join(" ")))
-    throw new UsageError(
-      "the command's `while read` would get no input, because nl does not pass on its own",
-      "to pass it, use nl run -i or --stdin FILE; for an empty one, add </dev/null",
-    );
+  if (!lacksInput(spec, context)) return spec;
   const { featureLevel } = orFail(await client.getStatus());
   return { ...spec, lacksInput: featureLevel >= LACKING_INPUT_LEVEL };
 }
 
-/**
- * `read` takes an error for the end of its input, so such a loop would succeed without a round. It
- * has no other input if no pipe precedes it, it is in no function, and nothing is redirected.
- */
-const LOOP_OVER_INPUT = /^(?:(?!\(\s*\)|function\s)[^|<])*?\bwhile\s+(?:\w+=\S*\s+)?read\s[^<]*$/;
+/** Throws if the job is certain to read an input that nl does not pass on. */
+export async function rejectInputReader(spec: JobSpec, context: InputContext): Promise<void> {
+  if (!lacksInput(spec, context)) return;
+  const { readerOfInput } = await import("./reader-of-input.ts");
+  const reader = readerOfInput(spec, context.args.upload);
+  if (reader === null) return;
+  throw new UsageError(
+    `${reader} would get no input, because nl does not pass on its own`,
+    "to pass it, use nl run -i or --stdin FILE; for an empty one, add </dev/null",
+  );
+}
+
+const lacksInput = ({ interactive, stdin }: JobSpec, { args, world }: InputContext): boolean =>
+  !isAnyGiven(args, ["stdin", "payload"]) && !interactive && stdin === "" && world.inIsUnread;
 
 function rejectArray({ array }: JobSpec): void {
   if (array === null || array.allNodes) return;
