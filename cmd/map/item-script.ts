@@ -84,7 +84,12 @@ export class ItemScript {
   }
 
   #withParameters(source: string, { placeholders, width }: Options): string {
-    return placeholders.replace(source, "script", (placeholder, written) => {
+    const isCode = (from: number, to: number): boolean => {
+      const probe = `${source.slice(0, from)}\${${PREFIX}}${source.slice(to)}`;
+      const isProbe = (name: string): boolean => name === PREFIX;
+      return !withVariables(probe, { isParameter: isProbe, isFreeText: isProbe }).ok;
+    };
+    return placeholders.replace(source, { isCode }, (placeholder, written) => {
       const name = `${PREFIX}${this.#parameters.size}`;
       this.#parameters.set(name, { written, variables: variablesFor(placeholder, width) });
       return `\${${name}}`;

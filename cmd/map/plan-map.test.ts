@@ -44,6 +44,9 @@ test.each([
   ["--shell¦echo \"<{}>\" '{.}' {}>f", '$"2\n', `echo "<\\$\\"2>" ''"\\$\\"2"'' '$"2'>f\n`],
   ["--shell¦echo $" + "{1} $" + "{#} {1} # {}", "a\n", "echo $" + "{1} $" + "{#} a # {}\n"],
   ["--shell¦awk '{print}'", "a b\n", "awk '{print}' 'a b'\n"],
+  ...["awk 'END{print NR}'", "jq '.[] | {id}'", "sed -n '/x/{p}'", "perl -ne 'END{print}'"].map(
+    (code) => [`--header¦--shell¦${code} {file}`, "file\na\n", `${code} a\n`],
+  ),
   ["--shell", "a | b\n", "a | b\n"],
   ["--shell¦--unsafe-placeholders¦eval {}", "a;b\n", "eval 'a;b'\n"],
   ["--header¦echo¦{b}", "\na\tb\n\nx\ty\n \n\n", "echo y\n"],
@@ -80,6 +83,7 @@ test.each([
   ["echo¦slot={%}", "echo 'slot={%}' x", "{%} stays text"],
   ["--header¦echo¦{sampel}¦:::¦sample¦x", "echo '{sampel}' x", "the columns are sample"],
   ["--header¦echo¦{sample.}¦:::¦Sample¦x", "echo '{sample.}' x", "did you mean {Sample.}?"],
+  ["--header¦--shell¦awk 1 'o/{fiel}' {}¦:::¦file¦x", "awk 1 'o/{fiel}' x", "the columns are file"],
   ["-e¦A={/}¦echo", "echo x", "{/} in the variable A stays text"],
 ])("%s is rejected, until its text is accepted", async (line, command, error) => {
   const rejected = await dryRun(line, "x\n");

@@ -11,7 +11,10 @@ import type { Columns } from "./item-table.ts";
  */
 
 /** Where text is: in a `--shell` script, in another program's code, in an argument, or elsewhere. */
-type Context = "script" | "code" | "argument" | "field";
+type Context = "script" | "code" | "argument";
+
+/** `isCode` reports whether a range of the script is in the code of another program, such as awk. */
+type Script = { readonly isCode: (from: number, to: number) => boolean };
 
 const BRACES = /\\\\|([\\$]?)\{([^{}]*)\}/g;
 const KEY_AND_FORM = /^(.*?)(\.|\/|\/\/|\/\.|)$/s;
@@ -42,20 +45,22 @@ export class WrittenPlaceholders {
 
   replace(
     text: string,
-    context: Exclude<Context, "field">,
+    context: "code" | "argument" | Script,
     replacement: (placeholder: Placeholder, written: string) => string,
   ): string {
+    const isScript = typeof context !== "string";
     return text.replace(BRACES, (all, prefix: string, body: string | undefined, at: number) => {
       if (body === undefined) return all;
       const [before, after] = [text.charAt(at + prefix.length - 1), text.charAt(at + all.length)];
-      const isEdge = (one: string): boolean =>
-        context === "script" ? SHELL_WORD_EDGE.test(one) : one === "";
+      const isEdge = (one: string): boolean => (isScript ? SHELL_WORD_EDGE.test(one) : one === "");
       const found = this.#parse(body, isEdge(before) && isEdge(after));
       // Outside a script, `${}` is a dollar sign and the item.
-      const isEscaped =
-        context === "script" ? prefix !== "" : prefix === "$" && found?.column !== 0;
+      const isEscaped = isScript ? prefix !== "" : prefix === "$" && found?.column !== 0;
       if (found === null || isEscaped) {
-        this.#check(body, { context, before });
+        this.#check(body, {
+          context: contextAt(context, at + prefix.length, at + all.length),
+          before,
+        });
         return all;
       }
       this.count += 1;
@@ -127,6 +132,11 @@ export class WrittenPlaceholders {
     const sentence = cleanLine(`{${clip(body, 60)}} ${problem}`);
     this.#checks.set(body, { name: "unexpanded-text", sentence, ...(isGuess && { isLint: true }) });
   }
+}
+
+function contextAt(context: Context | Script, from: number, to: number): Context {
+  if (typeof context === "string") return context;
+  return context.isCode(from, to) ? "code" : "script";
 }
 
 function namedCause(body: string, names: readonly string[]): string {
