@@ -43,6 +43,8 @@ test.each<[string, Job, readonly Job[]]>([
       { command: ["ls", "a~", "~a"] },
       { command: ["tr", "~", ","] },
       { command: ["bash", "-lc", "~/bin/load"] },
+      { command: ["sh", "-ce", "echo $NL_JOB_ID"] },
+      { command: ["bash", "-Eeuc", "echo $NL_JOB_ID"] },
       { command: ["ssh", "db", "~/bin/load"] },
       { entrypoint: ["sh", "-c"], command: ["~/bin/load"] },
     ],

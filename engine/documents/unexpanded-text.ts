@@ -14,7 +14,8 @@ const LITERAL_VARIABLE =
   /^(?:NL_|PS\d$|BASH_ENV$|ENV$)|(?:^|_)(?:COMMAND|CMD|SEP|SEPARATOR|DELIM|DELIMITER)$/;
 const EXPANDS_VALUES = /\b(?:eval|envsubst)\b/;
 /** The later words of such a command are read by a shell. */
-const STARTS_SHELL = /^-[a-z]*c$|^--command$|(?:^|\/)(?:ssh|eval|parallel|watch)$/;
+const STARTS_SHELL =
+  /^-(?:[a-zE]*c|[Eeux]*c[Eeilux]+)$|^--command$|(?:^|\/)(?:ssh|eval|parallel|watch)$/;
 
 /**
  * Text that a shell would expand, in fields that no shell reads. Passwords, hashes and the syntax of
