@@ -33,9 +33,8 @@ export const NEW_RULES: readonly NewRule[] = [
     "a step's nl apply will remove the added fields, or fail at a new check; pause it first",
     ({ command }) => APPLY.test(command.join(" ")),
   ),
-  ofSteps(
-    "a pipe in run will fail if any part fails, and needs bash or an sh with pipefail",
-    ({ command }) => /^(?!#!).*(?<!\|)\|(?!\|)/s.test(scriptOf(command) ?? ""),
+  ofSteps("a pipe in run will fail if any part fails", ({ command }) =>
+    /^(?!#!).*(?<!\|)\|(?!\|)/s.test(scriptOf(command) ?? ""),
   ),
   ofSteps("a step will fail where the shell of its #! line is not installed", ({ command }) =>
     /^#!.*\b(?:ba|da|a)sh\b/.test(scriptOf(command) ?? ""),

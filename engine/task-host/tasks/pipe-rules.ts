@@ -14,8 +14,8 @@ import {
 export type PipedScript = {
   /** It has the line numbers of the original. */
   readonly text: string;
-  /** False if the script sets or clears that option itself. */
-  readonly needsPipefail: boolean;
+  /** Whether the shell's option is not needed, is left to the script, or must be on at its start. */
+  readonly pipefail: "unused" | "own" | "on";
 };
 
 /** A node, and the position in the whole script of each of its offsets. */
@@ -26,44 +26,69 @@ type Located<Node = SyntaxNode> = {
 
 type Insertion = { readonly position: number; readonly text: string };
 
+/** The file descriptors for the exit codes of a pipe's parts, and for its output. */
+type Descriptors = { readonly codes: string; readonly output: string };
+
 /**
- * `nl_allow PATTERN` turns the matching exit codes of its subshell into 0, and keeps `$?`. It sets
- * a trap, because `||` would turn off `-e` in the functions that the part calls. `nl_grep` is a
- * function, so that a failed redirection, which also gives 1, stays a failure.
+ * - `nl_part NUMBER PATTERN FD` reports the exit code of its subshell, as 0 if it matches, and keeps
+ *   `$?`. It sets a trap, because `||` would turn off `-e` in the functions that the part calls.
+ * - `nl_pipe COUNT` reads those reports, and returns the code of the last part that has failed. Only
+ *   a killed part reports nothing.
+ * - `nl_grep` is a function, so that a failed redirection, which also gives 1, stays a failure.
  */
-const FUNCTIONS =
-  'nl_allow() { set -- $? "$1"; trap "{ case \\$? in $2) exit 0;; esac; } 2>/dev/null" EXIT; return $1; }; ' +
-  'nl_grep() { "$@" || { set -- $?; [ $1 = 1 ] || return $1; }; }; ';
+const FUNCTIONS = [
+  'nl_part() { set -- "$?" "$@"; trap "{ nl_code=\\$?; case \\$nl_code in $3) nl_code=0;; esac;',
+  'command echo $2 \\"\\$nl_code\\" >&$4; exit 0; } 2>/dev/null" EXIT; return "$1"; };',
+  'nl_pipe() { set -- "$1" 0 0; while [ "$1" != 0 ]; do',
+  'IFS=" " read -r nl_at nl_code || return 137;',
+  'if [ "$nl_code" != 0 ] && [ "$nl_at" -gt "$2" ]; then set -- "$1" "$nl_at" "$nl_code"; fi;',
+  'set -- "$(($1 - 1))" "$2" "$3"; done; return "$3"; };',
+  'nl_grep() { "$@" || { set -- "$?"; [ "$1" = 1 ] || return "$1"; }; }; ',
+].join(" ");
+/** Where sh is bash, a script can pass its functions to another shell. */
+const EXPORTS = "export -f nl_part nl_pipe nl_grep; ";
+
+/** dash has no others. Those that a sourced file is least likely to use come first. */
+const DESCRIPTORS = ["7", "8", "6", "5", "4", "9", "3"];
 
 /** The exit code of a process that wrote to a pipe without a reader. */
 const CUT_OFF = "141";
 const ANY_CODE = "'*'";
 
-const GREP = /(?:^|\/)(?:z|bz|xz|zstd)?[ef]?grep$/;
+const GREP = /(?:^|\/)(?:z|bz|xz|zstd|p)?[ef]?grep$/;
 /** The letters of the class take a value, which may contain a q. */
 const QUIET_OPTION = /^-[^-efmABCdD]*q|^--(?:quiet|silent)$/;
 const PATTERN_FOLLOWS = /^-[^-efmABCdD]*[ef]$|^--(?:regexp|file)$/;
-/** An expansion that means the same in double quotes. */
-const QUOTABLE = /^\$(?:\w+$|\(|\{[^'"~\\]*$)/;
 const NO_FILE = /^\/dev\/(?:null|stdout|stderr)$/;
 const COMPOUND: ReadonlySet<SyntaxNode["type"]> = new Set([
   ...(["Statement", "Redirected", "BraceGroup", "Subshell"] as const),
   ...(["For", "While", "If", "Elif", "Case", "CaseItem"] as const),
 ]);
 
-/** Null if the script has no pipe. */
+/** Null if the script can run as it is. */
 export function withPipeRules(script: string): PipedScript | null {
   const located = descendants({ node: parse(script), positionOf: (offset) => offset }, script);
   const nodes = located.map(({ node }) => node);
-  const needsPipefail = !nodes.some(setsPipefail);
-  if (nodes.some(hasErrors)) return { text: script, needsPipefail };
-  const pipes = located.filter(isPipe);
-  if (pipes.length === 0) return null;
-  if (!needsPipefail) return { text: script, needsPipefail };
-  const tested = testedNodes(nodes);
-  const insertions = pipes.flatMap((pipe) => insertionsFor(pipe, tested.has(pipe.node)));
-  const all = [...located.flatMap(quotesForTarget), ...pipes.flatMap(guardsAsIf), ...insertions];
-  return { text: FUNCTIONS + inserted(script, all), needsPipefail };
+  const unchanged: PipedScript = {
+    text: script,
+    pipefail: nodes.some(setsPipefail) ? "own" : "on",
+  };
+  if (nodes.some(hasErrors)) return unchanged;
+  const all = located.filter(isPipe);
+  if (all.length === 0) return null;
+  const descriptors = freeDescriptors(script);
+  if (unchanged.pipefail === "own" || descriptors === null) return unchanged;
+  const [tested, unchecked] = [testedNodes(nodes), uncheckedNodes(nodes)];
+  const pipes = all.filter(({ node }) => !unchecked.has(node));
+  const guards = pipes.flatMap(guardsAsIf);
+  // A guard's `if` encloses the pipes that start or end where it does.
+  const insertions = [
+    ...guards.map(({ opening }) => opening),
+    ...pipes.flatMap((pipe) => insertionsFor(pipe, tested.has(pipe.node), descriptors)),
+    ...guards.flatMap(({ closings }) => closings),
+  ];
+  const exports = nodes.some(exportsFunctions) ? EXPORTS : "";
+  return { text: FUNCTIONS + exports + inserted(script, insertions), pipefail: "unused" };
 }
 
 /** Parents come before their children. */
@@ -95,11 +120,35 @@ const setsPipefail = (node: SyntaxNode): boolean =>
   /^(?:set|shopt|eval|command|builtin)$/.test(nameOf(node)) &&
   node.args.some(({ text }) => text.includes("pipefail"));
 
+const exportsFunctions = (node: SyntaxNode): boolean =>
+  isCall(node, "export") && node.args[0]?.text === "-f";
+
 const hasErrors = (node: SyntaxNode): boolean =>
   node.type === "Script" && ((node as ParsedScript).errors?.length ?? 0) > 0;
 
 const isPipe = (located: Located): located is Located<Pipeline> =>
   located.node.type === "Pipeline" && located.node.commands.length > 1;
+
+/** The text is searched, because a trap or `eval` can use a descriptor too. */
+function freeDescriptors(script: string): Descriptors | null {
+  const used = new Set(script.match(/\b\d(?=[<>])|(?<=[<>]& ?|\/fd\/)\d/g));
+  const [codes, output] = DESCRIPTORS.filter((one) => !used.has(one));
+  return codes && output ? { codes, output } : null;
+}
+
+/**
+ * The pipes that must stay children of the script's shell. In a further subshell, `jobs` would list
+ * nothing, and `kill $!` would miss a pipe in the background. Only `wait PID` reads its exit code.
+ */
+function uncheckedNodes(nodes: readonly SyntaxNode[]): ReadonlySet<SyntaxNode> {
+  const isAwaited = nodes.some((node) => isCall(node, "wait") && node.args.length > 0);
+  return new Set(
+    nodes.flatMap((node): readonly SyntaxNode[] => {
+      if (node.type === "Statement") return node.background && !isAwaited ? [node.command] : [];
+      return node.type === "Pipeline" && isCall(node.commands[0], "jobs") ? [node] : [];
+    }),
+  );
+}
 
 /** The commands whose exit code decides a condition, also as the last of a function or group. */
 function testedNodes(nodes: readonly SyntaxNode[]): ReadonlySet<SyntaxNode> {
@@ -107,11 +156,11 @@ function testedNodes(nodes: readonly SyntaxNode[]): ReadonlySet<SyntaxNode> {
     nodes.filter((node) => node.type === "Function"),
     ({ name }) => name.value,
   );
-  const tested = new Set(nodes.flatMap(conditionsOf));
+  const tested = new Set([...nodes.flatMap(conditionsOf), ...readByNext(nodes)]);
   // The loop also visits what it adds.
   for (const node of tested) {
-    const isCall = node.type === "Command" && !node.redirects.some(writesFile);
-    const bodies = isCall ? (functions.get(nameOf(node)) ?? []).map(({ body }) => body) : [];
+    const passesCode = node.type === "Command" && !node.redirects.some(writesFile);
+    const bodies = passesCode ? (functions.get(nameOf(node)) ?? []).map(({ body }) => body) : [];
     for (const inner of [...bodies, ...decidersOf(node)]) tested.add(inner);
   }
   return tested;
@@ -123,6 +172,27 @@ function conditionsOf(node: SyntaxNode): readonly SyntaxNode[] {
   const isNegated =
     node.type === "Pipeline" && node.prefixes.some(({ type }) => type === "Negation");
   return isNegated ? [node] : [];
+}
+
+/** The statements before one that reads `$?`. With `-e`, that is always 0. */
+function readByNext(nodes: readonly SyntaxNode[]): readonly SyntaxNode[] {
+  const clearsErrexit = (node: SyntaxNode): boolean =>
+    isCall(node, "set") && node.args.some(({ text }) => /^\+[a-z]*e/.test(text));
+  if (!nodes.some(clearsErrexit)) return [];
+  return nodes.flatMap((node) => {
+    if (node.type !== "Script" && node.type !== "CompoundList") return [];
+    return node.commands.filter((_, at) => readsCode(node.commands[at + 1]));
+  });
+}
+
+/** Whether the first command of the node has `$?`. */
+function readsCode(node: SyntaxNode | undefined): boolean {
+  if (node?.type === "Statement") return readsCode(node.command);
+  if (node?.type === "If") return readsCode(node.clause);
+  if (node?.type === "CompoundList" || node?.type === "AndOr") return readsCode(node.commands[0]);
+  if (node?.type === "Case") return node.word.text.includes("$?");
+  if (node?.type !== "Command") return false;
+  return [...node.prefix, ...node.args].some((word) => "text" in word && word.text.includes("$?"));
 }
 
 /** The child whose exit code becomes that of the node. */
@@ -141,19 +211,32 @@ function writesFile(redirect: Redirection): boolean {
   return !(operator === ">&" ? /^[12-]$/ : NO_FILE).test(target?.value ?? "");
 }
 
-function insertionsFor({ node, positionOf }: Located<Pipeline>, isTested: boolean): Insertion[] {
-  const last = node.commands.at(-1);
+/** Pipes the exit codes of the parts to `nl_pipe`, and leads the output around it. */
+function insertionsFor(
+  { node, positionOf }: Located<Pipeline>,
+  isTested: boolean,
+  { codes, output }: Descriptors,
+): Insertion[] {
+  const { commands, prefixes } = node;
+  const last = commands.at(-1);
   const lastDecides =
     isGrep(last) && !last.redirects.some(writesFile) && (isTested || isQuiet(last));
   const at = (offset: number, text: string): Insertion => ({ position: positionOf(offset), text });
-  return node.commands.slice(0, -1).flatMap((part) => {
-    // In a further subshell, it would list nothing.
-    if (part.type === "Command" && nameOf(part) === "jobs") return [];
-    // The inner subshell is what SIGPIPE kills if the part is a builtin. The first space keeps
-    // `$(` from becoming `$((`.
-    const opening = ` ( nl_allow ${lastDecides ? ANY_CODE : CUT_OFF} 2>/dev/null && :; ( `;
-    const call = isGrep(part) && part.name ? [at(part.name.pos, "nl_grep ")] : [];
-    return [at(part.pos, opening), ...call, at(part.end, " ) ) ")];
+  const allowedBefore = lastDecides ? ANY_CODE : CUT_OFF;
+  // Except in bash, `time` is the program of the first part.
+  const time = prefixes.slice(-1).find(({ type }) => type === "Time");
+  const verdict = ` ) ${codes}>&1 >&${output} ${output}>&- | { nl_pipe ${commands.length}; } 2>/dev/null; } ${output}>&1 `;
+  return commands.flatMap((part, index) => {
+    const allowed = part === last ? "0" : allowedBefore;
+    const report = `{ nl_part ${index + 1} ${allowed} ${codes}; } 2>/dev/null && :`;
+    // The inner subshell is what SIGPIPE kills if the part is a builtin.
+    const opening = ` ( ${report}; ( `;
+    const call = part !== last && isGrep(part) && part.name ? [at(part.name.pos, "nl_grep ")] : [];
+    return [
+      index === 0 ? at((time ?? part).pos, ` { (${opening}`) : at(part.pos, opening),
+      ...call,
+      at(part.end, ` ) ${codes}>&- ) ${part === last ? verdict : ""}`),
+    ];
   });
 }
 
@@ -161,7 +244,7 @@ function insertionsFor({ node, positionOf }: Located<Pipeline>, isTested: boolea
  * `-e` ignores a false test in `TEST && COMMAND`, but a loop or group that ends with one exits with
  * 1. Before the last part of a pipe, it therefore becomes `if TEST; then COMMAND; fi`.
  */
-function guardsAsIf({ node, positionOf }: Located<Pipeline>): Insertion[] {
+function guardsAsIf({ node, positionOf }: Located<Pipeline>) {
   const at = (offset: number, text: string): Insertion => ({ position: positionOf(offset), text });
   return node.commands
     .slice(0, -1)
@@ -170,7 +253,7 @@ function guardsAsIf({ node, positionOf }: Located<Pipeline>): Insertion[] {
       const work = commands.findIndex((one, index) => !isTest(one) || index === operators.length);
       const guard = commands[work - 1];
       if (guard === undefined || operators.includes("||")) return [];
-      return [at(pos, "if "), at(guard.end, "; then :"), at(end, "; fi")];
+      return { opening: at(pos, "if "), closings: [at(guard.end, "; then :"), at(end, "; fi")] };
     });
 }
 
@@ -192,15 +275,10 @@ function isTest(node: SyntaxNode | undefined): boolean {
   return /^(?:\[|test)$/.test(nameOf(node)) || (isGrep(node) && isQuiet(node));
 }
 
-/** Unlike sh, bash splits the path in `>$file` into words, and then rejects it. */
-function quotesForTarget({ node, positionOf }: Located): Insertion[] {
-  const parts = node.type === "Redirect" && node.operator !== ">&" ? node.target?.parts : [];
-  return (parts ?? [])
-    .filter(({ type, text }) => type.endsWith("Expansion") && QUOTABLE.test(text))
-    .flatMap(({ pos, end }) => [pos, end].map((at) => ({ position: positionOf(at), text: '"' })));
-}
-
 const nameOf = ({ name }: Command): string => name?.value ?? "";
+
+const isCall = (node: SyntaxNode | undefined, name: string): node is Command =>
+  node?.type === "Command" && nameOf(node) === name;
 
 const isGrep = (node: CommandNode | undefined): node is Command =>
   node?.type === "Command" && GREP.test(nameOf(node));

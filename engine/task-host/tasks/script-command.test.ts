@@ -104,10 +104,16 @@ test("an item that is a script has the same rules", async () => {
   expect(await codeOf("yes | head -1")).toBe(0);
 });
 
-test("without a shell that has pipefail, a script with a pipe does not start", async () => {
+test("a pipe needs no other shell than sh", async () => {
+  const ran = await run("echo ran; (exit 3) | :", { PATH: onlySh });
+
+  expect(ran).toEqual({ exitCode: 3, stdout: "ran\n" });
+});
+
+test("without a shell that has pipefail, a script that sets it does not start", async () => {
   const hasOption = Bun.spawnSync(["sh", "-c", "set -o pipefail"]).success;
 
-  const ran = await run("echo ran; : | :", { PATH: onlySh });
+  const ran = await run("echo ran; set -o pipefail; : | :", { PATH: onlySh });
 
   expect(ran).toEqual(hasOption ? { exitCode: 0, stdout: "ran\n" } : { exitCode: 127, stdout: "" });
 });
@@ -224,18 +230,49 @@ for (const shell of ["dash", "bash", "busybox"]) {
       ["set -o pipefail; yes | head -1", 141, "y\n"],
       ["cat | wc -c; echo $0 $#", 0, "5\nsh 0\n"],
       ["false | true\nif", 1, ""],
+      ["set +e; (echo down; exit 3) | grep down; if [ $? = 0 ]; then exit 5; fi", 5, "down\n"],
+      ["set +e; (echo down; exit 3) | grep down; code=$?; exit $code", 0, "down\n"],
+      ["set +e; (echo 1; exit 3) | grep 1 >out; exit $?", 3, ""],
+      ["(echo 1; exit 3) | grep 1; echo $?", 3, "1\n"],
+      ["(exit 3) | (exit 4) | cat", 4, ""],
+      ["sh -c 'kill -9 $PPID' | cat", 137, ""],
+      ["pgrep no-such-program | wc -l", 0, "0\n"],
+      ["(exit 3) | cat & wait $!", 3, ""],
+      ["exec 7>&1 8>&1; echo 1 | { cat >&7; echo 2 >&8; (exit 3) | cat; }", 3, "1\n2\n"],
+      ["exec 3>&1 4>&1 5>&1 6>&1 7>&1 8>&1 9>&1; false | cat", 1, ""],
     ])("%j exits with %d", async (script, exitCode, stdout) => {
       expect(await run(`${PRELUDE}\n${script}`, env)).toEqual({ exitCode, stdout });
     });
 
-    test("a pipe changes neither the output nor the line numbers of other commands", async () => {
-      const script = `alias say=echo\nsay -n {1..2} "a\\tb"\necho "$(false; echo late)"
-{ no-such-program || true; } 2>&1 | tr -cd 0-9`;
-      const plain = Bun.spawnSync(["sh", "-ec", script], { env });
+    test.each([
+      `alias say=echo\nsay -n {1..2} "a\\tb"\necho "$(false; echo late)"
+{ no-such-program || true; } 2>&1 | tr -cd 0-9`,
+      "UID=1; echo $UID | cat",
+      "GROUPS='adm staff'; SECONDS=1.5; echo $GROUPS $SECONDS | cat",
+      String.raw`echo 'C:\x64 "\u0022"' A=~/x "$[0]" | cat`,
+      // The order of a pattern's files depends on the locale in the same way.
+      "export LC_ALL=C.UTF-8; x=é; expr $" + "{#x} | cat",
+      "IFS=134; seq 100000 | head -1; grep absent /dev/null | wc -l",
+      "time seq 3 | wc -l",
+      "echo 'has() { yes | grep -q y; }' >lib; . ./lib; has && echo yes | cat",
+      "trap 'yes | head -1' EXIT; eval 'yes | grep -q y' && echo yes | cat",
+      ": | sh -c 'echo $$ >pid' & wait; [ $! = $(cat pid) ]",
+      "echo 1 | ls /proc/self/fd; x=$(: | { sleep 9 >/dev/null 2>&1 & echo $!; }); kill $x",
+      "x=$(echo 1 | cat - /dev/fd/3 3<<END\n2\nEND\n); echo $x | cat - <<END\n$x\nEND",
+    ])("%j does what it does without the rules", async (script) => {
+      const plain = Bun.spawnSync(["sh", "-ec", script], { env, cwd: directory });
 
-      const { stdout } = await run(script, env);
+      const ran = await run(script, env);
 
-      expect(stdout).toBe(plain.stdout.toString());
+      expect(ran).toEqual({ exitCode: plain.exitCode, stdout: plain.stdout.toString() });
     });
   });
 }
+
+test.skipIf(Bun.which("bash") === null)("an exported function keeps its pipes", async () => {
+  const script = "f() { echo 1 | grep 1 | cat; }; export -f f; bash -c f";
+
+  const ran = await run(script, { PATH: `${withSh("bash")}:${SYSTEM}` });
+
+  expect(ran).toEqual({ exitCode: 0, stdout: "1\n" });
+});

@@ -13,11 +13,11 @@ import type { PipedScript } from "./pipe-rules.ts";
 /** Every sandbox and container has its own, and unlike /tmp it is never kept or shared. */
 const SANDBOX_DIRECTORY = "/dev/shm/nl";
 
-/** With these options, bash reads no startup file, and treats a script as dash does. */
+/** With these options, bash reads no startup file, and treats a script nearly as dash does. */
 const BASH_AS_SH = "bash --norc -p +B -O xpg_echo -O inherit_errexit -O expand_aliases";
 
 const NO_PIPEFAIL =
-  "nl: the script has a pipe, but sh lacks the option pipefail and bash is not installed: " +
+  "nl: the script needs the option pipefail, but sh lacks it and bash is not installed: " +
   "install bash, or start the script with #!/bin/sh to check only the last part of each pipe";
 
 /** Beyond this, all parsed scripts are forgotten. */
@@ -43,7 +43,10 @@ export async function withInterpreter(
   if (interpreter !== null) return running(runInterpreter(interpreter, hasSandbox), script);
   if (!script.includes("|")) return launch;
   const piped = await pipedScript(script);
-  return piped === null ? launch : running(runWithPipefail(piped.needsPipefail), piped.text);
+  if (piped === null) return launch;
+  if (piped.pipefail !== "unused")
+    return running(runWithPipefail(piped.pipefail === "on"), piped.text);
+  return { ...launch, spec: { ...launch.spec, command: ["sh", "-ec", piped.text] } };
 }
 
 /** The elements of an array have one script, and parsing it costs as much as running one. */
