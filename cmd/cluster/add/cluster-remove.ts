@@ -13,6 +13,7 @@ import { reportedLevel } from "./binary-level.ts";
 import { HostProgress } from "./host-progress.ts";
 import { type FoundNode, KEEPALIVE_MILLIS, type Replies } from "./messages.ts";
 import { greetHost, requireSsh, sendBinary } from "./open-host.ts";
+import { rejectCopy } from "./reject-copy.ts";
 import { checkDestination, SshSession } from "./ssh-session.ts";
 
 const LEAVE_HINT = "to remove a node that was installed in another way: nl cluster leave NODE";
@@ -89,6 +90,7 @@ class HostRemoval {
     await session.send("find", { flags: dir === null ? {} : { dir } });
     const found = await session.receive("inspected");
     const { nodeId } = requireOwnNode(found, clusterId);
+    await rejectCopy(this.#client, found);
     const { members } = orFail(await this.#client.listMembers());
     if (members.some((member) => member.nodeId === nodeId)) {
       const leaving = { ...this.#context, client: this.#client, nodeId, limit };

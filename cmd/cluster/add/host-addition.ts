@@ -1,4 +1,4 @@
-import type { Client, Member } from "../../../engine/client/client.ts";
+import type { Member } from "../../../engine/client/client.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { isLoopback } from "../../../engine/model/node/is-loopback.ts";
 import { createWaitLimit } from "../../cli/input/wait-timeout.ts";
@@ -20,7 +20,6 @@ import { SshSession } from "./ssh-session.ts";
 
 /** What all hosts of one command share. */
 export type AddPlan = RemoteChange & {
-  readonly client: Client;
   readonly binary: NodeBinary;
   /** The binary's highest feature level; null if it is unknown. */
   readonly supportedLevel: number | null;

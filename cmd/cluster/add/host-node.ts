@@ -2,13 +2,14 @@ import { existsSync, readdirSync, renameSync, rmdirSync, rmSync } from "node:fs"
 import { basename, dirname, resolve } from "node:path";
 import { orNull } from "../../../engine/lib/result.ts";
 import { minFreeWithin } from "../../../engine/model/disk/shortage.ts";
+import { BOOT_LABEL } from "../../../engine/model/node/machine-id.ts";
 import { MAIL_COMPANIONS } from "../../../engine/model/node/setting-rows.ts";
 import { isWorkerOnly, KnownServers, personalOwner } from "../../../engine/node/known-servers.ts";
 import { directoryOwner } from "../../../engine/node/open-node.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { measureFreeBytes, measureQuotaBytes } from "../../../engine/storage/disk/free-space.ts";
 import { readSuperseded } from "../../../engine/storage/small-files/recovery-files.ts";
-import { machineLabels } from "../../../engine/task-host/lease/machine-labels.ts";
+import { machineLabels, systemLabels } from "../../../engine/task-host/lease/machine-labels.ts";
 import { ownAddresses, requireServer } from "../../agent/join-defaults.ts";
 import { joinOrMove } from "../../agent/join-or-move.ts";
 import { machineName } from "../../agent/service-unit.ts";
@@ -20,6 +21,7 @@ import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { selfProgram } from "../../cli/process/self-command.ts";
 import type { World } from "../../cli/world.ts";
 import { joinedDirectory, nearestExisting, withoutLinks } from "../../data-root/data-root.ts";
+import { agentPid } from "../../data-root/node-process.ts";
 import { ownDrivers } from "../../data-root/own-drivers.ts";
 import type { Stopping } from "../../up/stop-cluster.ts";
 import { planAdoption } from "./adoption.ts";
@@ -35,6 +37,7 @@ import type { FoundNode, NodeFlags, Replies, Requests } from "./messages.ts";
 import { NodeService, UNSUPERVISED, WITH_CRON } from "./node-service.ts";
 import { PreviousBinary } from "./previous-binary.ts";
 import { rebootMachine } from "./reboot-machine.ts";
+import { copyFailure } from "./reject-copy.ts";
 import { replacedSettings } from "./replaced-settings.ts";
 
 type HostOptions = { readonly world: World; readonly isPersonal?: boolean };
@@ -105,13 +108,11 @@ export class HostNode {
     // A change or removal would affect the original. `nl worker` handles its copies itself.
     const isCommonWorker = isWorkerOnly(this.directory) && personalOwner(this.directory) === null;
     if (isCommonWorker && readSuperseded(this.directory) !== null) {
-      throw nlFailure(
-        "wrong_state",
-        `${this.directory} is a copy of node ${nodeId}, which runs from another directory`,
-        "to add this machine, move the directory away and run nl cluster add (nl help nodes)",
-      );
+      throw copyFailure(this.directory, nodeId);
     }
-    return { clusterId, nodeId, isManaged: installed !== null };
+    const isRunning = agentPid(dirname(this.directory), basename(this.directory)) !== null;
+    const bootLabel = isRunning ? undefined : orNull(systemLabels)?.[BOOT_LABEL];
+    return { clusterId, nodeId, isManaged: installed !== null, ...(bootLabel && { bootLabel }) };
   }
 
   replacedSettings(): readonly string[] {

@@ -119,6 +119,8 @@ export type FoundNode = {
   readonly isManaged: boolean;
   /** Otherwise: whether it can be adopted. The settings of a stopped node are unknown. */
   readonly adoption?: "running" | "stopped" | HostObstacle;
+  /** The boot label that the node would have on this host. Absent while its agent runs here. */
+  readonly bootLabel?: string;
 };
 
 /** `problem` continues the sentence "DIR contains node ID, ". */

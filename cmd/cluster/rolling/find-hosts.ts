@@ -1,4 +1,4 @@
-import type { Client, Node } from "../../../engine/client/client.ts";
+import type { Node } from "../../../engine/client/client.ts";
 import { type NlError, nlError } from "../../../engine/model/error-code.ts";
 import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { asFailure, NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
@@ -23,7 +23,6 @@ export type HostAddress = {
 };
 
 type Search = RemoteChange & {
-  readonly client: Client;
   readonly nodes: readonly Node[];
   /** The ids of the nodes to leave as they are. */
   readonly skipped: ReadonlySet<string>;

@@ -1,3 +1,4 @@
+import type { Client } from "../../../engine/client/client.ts";
 import { pause } from "../../../engine/client/pause.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { asFailure, NlFailure, nlFailure } from "../../cli/nl-failure.ts";
@@ -5,12 +6,14 @@ import { reportedLevel, requireLevel } from "../add/binary-level.ts";
 import { KEEPALIVE_MILLIS, type NodeFlags, type Replies, type Requests } from "../add/messages.ts";
 import type { NodeBinary } from "../add/node-binary.ts";
 import { oldHostDirectories } from "../add/open-host.ts";
+import { rejectCopy } from "../add/reject-copy.ts";
 import { Turns } from "../add/turns.ts";
 import { type Logins, type OpenNode, openNode } from "./open-node.ts";
 import { RebootRejected, type RollingHost } from "./ports.ts";
 import type { OldTaskHost } from "./upgrade-obstacles.ts";
 
 export type RemoteChange = Logins & {
+  readonly client: Client;
   /** Null keeps the installed binary. */
   readonly binary: NodeBinary | null;
   readonly flags: NodeFlags;
@@ -58,8 +61,9 @@ export class RemoteHost implements RollingHost {
   }
 
   async prepare(): Promise<void> {
-    const { binary, featureLevel, progress, world } = this.#change;
+    const { binary, client, featureLevel, progress, world } = this.#change;
     const open = await this.#connect(world.interrupted);
+    await rejectCopy(client, open);
     if (binary !== null) requireLevel(reportedLevel(open), featureLevel);
     for (const change of open.replaced ?? []) progress.warn(this.name, `this ${change}`);
     if (binary !== null) await this.#call("test", {}, "done");
