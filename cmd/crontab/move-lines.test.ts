@@ -2,13 +2,16 @@ import { expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { EXIT_SKIP } from "../../engine/model/jobs/spec-kinds.ts";
+import { Repository } from "../apply/testing/repository.ts";
 import { runInProcess } from "../cli/testing/run-in-process.ts";
 import type { World } from "../cli/world.ts";
 import { Steps } from "../print/steps.ts";
 import { type Adoption, adoptionDirectory, readAdoption } from "./adoption.ts";
+import { flagWords } from "./cluster-flags.ts";
 import { readInstalled } from "./crontab-text.ts";
 import { type Moved, moveLines } from "./move-lines.ts";
 import {
+  adopt,
   crontab,
   env,
   exported,
@@ -85,6 +88,19 @@ test("release waits for a run that has not started, because cron will not start 
   expect(tableMeanwhile).toContain("NL_LINE=late");
   expect(printed).toContain("a time of late may be skipped");
   expect(readFileSync(file("table"), "utf8")).toBe(`${YEARLY} x\n`);
+});
+
+test("adopt changes nothing while the cluster can go back to 1.6.0, which would run no line", async () => {
+  const held = await Repository.start(undefined, 14);
+  const flags = flagWords(held.connection());
+  adopt(held.connection());
+  write(`#nl:x ${YEARLY} x`);
+
+  const { code, err } = await crontab(`adopt -y ${flags.join(" ")}`).finally(() => held.stop());
+
+  expect(err).toContain("requires feature level 15");
+  expect(code).not.toBe(0);
+  expect(readInstalled(env)).toEqual([`#nl:x ${YEARLY} x`]);
 });
 
 test("carriage returns and backspaces stay apart from their escapes", async () => {

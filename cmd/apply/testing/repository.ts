@@ -27,8 +27,8 @@ export class Repository {
     this.#cluster = cluster;
   }
 
-  static async start(logger?: Logger): Promise<Repository> {
-    const cluster = await LiveCluster.start(1, logger && { logger });
+  static async start(logger?: Logger, holdLevel: number | null = null): Promise<Repository> {
+    const cluster = await LiveCluster.start(1, { ...(logger && { logger }), node: { holdLevel } });
     const repository = new Repository(cluster);
     for (const user of ["ci", "ann", "viewer", "admin"]) {
       const role = user === "viewer" || user === "admin" ? user : "operator";
