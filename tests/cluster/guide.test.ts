@@ -1,112 +1,36 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { chownSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { hostname } from "node:os";
+import { readFileSync } from "node:fs";
 import { GUIDE } from "../../cmd/help/topics.ts";
-import { startMailServer } from "../../engine/notifications/testing/mail-server.ts";
 import { isMissing } from "../support/requirements.ts";
-import { writeBootTools } from "./harness/boot-tools.ts";
+import { GUIDE_NEEDS, GuideReader, PAGE_MILLIS } from "./harness/guide-reader.ts";
 import { Lab } from "./harness/lab.ts";
-import { LocalCluster } from "./harness/local-cluster.ts";
-import { MANUAL, quoted, runSteps, SEQUELS, type Step, stepsOf } from "./harness/manual-page.ts";
-import { installBinary } from "./harness/program.ts";
+import { MANUAL, SEQUELS, stepsOf } from "./harness/manual-page.ts";
 import { until } from "./harness/until.ts";
 
-/**
- * Follows the guide from its first page to its last, in one directory and without root. The
- * colleague, CI and the second machine have homes of their own, and connect over loopback.
- */
-
-const NOBODY = 65_534;
-const PAGE_MILLIS = 240_000;
-const isRoot = process.getuid?.() === 0;
-const sh = isRoot
-  ? ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups", "sh"]
-  : ["sh"];
-
-const lab = new Lab();
-const { portBase } = await LocalCluster.allocate(lab, "unused");
-const mail = await startMailServer();
-const messages: string[] = [];
-const chat = Bun.serve({
-  hostname: "127.0.0.1",
-  port: 0,
-  fetch: async (request) => new Response(`${messages.push(await request.text())}`),
-});
-
-afterAll(async () => {
-  await lab.close();
-  await Promise.all([mail.stop(), chat.stop(true)]);
-});
+/** Follows the guide from its first page to its last, and then tries what its text promises. */
 
 const blockOf = (page: string, language: string, line = 0): string =>
   readFileSync(`${MANUAL}/${page}.md`, "utf8").split(`\`\`\`${language}\n`)[1]?.split("\n")[line] ??
   "";
 
-/** The empty `MAILTO` keeps the line away from the machine's sendmail. */
-const WRITE_CRONTAB = `printf '#!/bin/sh\\necho saved\\n' >~/backup.sh; chmod +x ~/backup.sh
-  printf '%s\\n' 'MAILTO=""' ${quoted(blockOf("replace-cron", "text"))} | crontab -`;
-const ADD_ALERT = `sed -i '/^      failing:/a\\    ${blockOf("alerts", "yaml", 2)}'`;
+const lab = new Lab();
+const reader = await GuideReader.create(lab, {
+  crontabLine: blockOf("replace-cron", "text"),
+  editor: `sed -i '/^      failing:/a\\    ${blockOf("alerts", "yaml", 2)}'`,
+});
+const { mail, messages } = reader;
 
-/** What the guide leaves to the reader, and what this test has in its place. */
-const REPLACEMENTS: readonly (readonly [string | RegExp, string])[] = [
-  [/^nl up$/g, `nl up --port-base ${portBase}`],
-  ["nl crontab adopt", `${WRITE_CRONTAB}; nl crontab adopt --yes`],
-  ["nl schedule edit", `VISUAL=${quoted(ADD_ALERT)} nl schedule edit`],
-  ["--nodes 1 --dir", `--nodes 1 --port-base ${portBase} --dir`],
-  ["10.0.0.1:7171", `127.0.0.1:${portBase}`],
-  ["10.0.0.1", "127.0.0.1"],
-  ["127.0.0.1:7191", `127.0.0.1:${portBase + 20}`],
-  ["cluster add me@box", `cluster add me@box --listen 127.0.0.1:${portBase + 4}`],
-  ["machine: box", `machine: "${hostname()}"\nrequire: {node: box}`],
-  ["https://hooks.example.com", chat.url.origin],
-  ["https://monitor.example.com", chat.url.origin],
-  ["hooks.example.com", chat.url.host],
-  ["smtp://mail.example.com", mail.url],
-  ["git@example.com:shop.git", lab.path("ann", "shop.git")],
-  ["git init", `git init -q --bare ${lab.path("ann", "shop.git")} && git init`],
-  ["nl user invite bea --team data", `nl user invite bea --team data >${lab.path("link")}`],
-  ["nl worker up", "nl worker up --yes"],
-  ["'LINK'", `"$(cat ${lab.path("link")})"`],
-  [">../ci-token", `>${lab.path("ci-token")}`],
-  ["export NL_ADDR=127", `export NL_TOKEN="$(cat ${lab.path("ci-token")})" NL_ADDR=127`],
-];
+afterAll(async () => {
+  await lab.close();
+  await reader.close();
+});
 
-const SSH = `for command; do :; done; cd ${lab.path("box")}; HOME=$PWD exec sh -c "$command"`;
-
-const homeOf = (user: string): string => lab.path(user || "ann");
-
-function adapted({ user = "", command, expected }: Step): Step {
-  const own = REPLACEMENTS.reduce((text, [from, to]) => text.replaceAll(from, to), command);
-  if (user === "") return { command: own, expected };
-  // Exported variables last from one of the user's commands to the next, as in a terminal.
-  const script = `touch .env; . ./.env; ${own}; export -p >.env`;
-  return { command: `(cd ${homeOf(user)}; HOME=$PWD sh -ec ${quoted(script)})`, expected };
-}
-
-describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () => {
-  const env = { ...lab.env, HOME: homeOf(""), PATH: `${lab.path("bin")}:/usr/bin:/bin` };
-
-  beforeAll(async () => {
-    await installBinary(lab.path("bin", "nl"));
-    writeBootTools(lab.path("bin"), lab.path("ann", "crontab"));
-    writeFileSync(lab.path("bin", "ssh"), `#!/bin/sh\n${SSH}\n`, { mode: 0o755 });
-    for (const user of ["ann", "bea", "ci", "box"]) {
-      mkdirSync(homeOf(user));
-      if (isRoot) chownSync(homeOf(user), NOBODY, NOBODY);
-    }
-    const setup = [
-      "git config --global user.name ann && git config --global user.email ann@example.com",
-    ].map((command) => ({ command, expected: [] }));
-    await runSteps(setup, { cwd: homeOf(""), env, sh });
-  }, PAGE_MILLIS);
+describe.skipIf(isMissing(...GUIDE_NEEDS))("the guide", () => {
+  beforeAll(() => reader.install(), PAGE_MILLIS);
 
   test.each([...GUIDE.keys(), ...SEQUELS])(
     "%s: every command succeeds and prints what the page shows",
-    async (page) => {
-      const cwd = page === "getting-started" ? homeOf("") : lab.path("ann", "shop");
-
-      await runSteps(stepsOf(`${MANUAL}/${page}.md`).map(adapted), { cwd, env, sh });
-    },
+    (page) => reader.follow(page, stepsOf(`${MANUAL}/${page}.md`)),
     PAGE_MILLIS,
   );
 
@@ -119,11 +43,7 @@ describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () =
     expect(mail.received[0]?.recipients).toEqual(["data@example.com"]);
   });
 
-  const inShop = (...commands: readonly string[]): Promise<string> =>
-    runSteps(
-      commands.map((command) => ({ command, expected: [] })),
-      { cwd: lab.path("ann", "shop"), env, sh },
-    );
+  const inShop = (...commands: readonly string[]): Promise<string> => reader.inShop(commands);
   const runFails = (name: string): string =>
     `nl schedule run ${name} --wait || true; nl schedule history ${name} --limit 1 | grep -w failed`;
 

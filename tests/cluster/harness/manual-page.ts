@@ -18,20 +18,30 @@ export type Step = {
   readonly expected: readonly string[];
 };
 
+/** A fenced code block. `file` is the name under which the page has the reader save it. */
+export type Block = {
+  readonly file: string | undefined;
+  readonly language: string;
+  readonly body: string;
+};
+
+export const blocksIn = (text: string): readonly Block[] =>
+  [...text.matchAll(/(?:as\s`([^`]+)`:\n\n)?```(\w+)\n(.*?)```/gs)].map(
+    ([, file, language = "", body = ""]) => ({ file, language, body }),
+  );
+
 /** The commands of `console` blocks, and a command that writes each "Save this as `FILE`:" block. */
 export const stepsOf = (path: string): readonly Step[] => stepsIn(readFileSync(path, "utf8"));
 
-export function stepsIn(text: string): readonly Step[] {
-  const blocks = text.matchAll(/(?:as\s`([^`]+)`:\n\n)?```(\w+)\n(.*?)```/gs);
-  return [...blocks].flatMap(([, file, language, body = ""]): readonly Step[] => {
-    if (file !== undefined)
-      return [{ command: `printf %s ${quoted(body)} >${file}`, expected: [] }];
-    if (language !== "console") return [];
-    return body.split(/^(?=\w*\$ )/m).flatMap((part) => {
-      const [, user = "", rest] = /^(\w*)\$ (.*)/s.exec(part.trimEnd()) ?? [];
-      const [command, ...expected] = rest?.split("\n") ?? [];
-      return command === undefined ? [] : [{ user, command, expected }];
-    });
+export const stepsIn = (text: string): readonly Step[] => blocksIn(text).flatMap(stepsOfBlock);
+
+export function stepsOfBlock({ file, language, body }: Block): readonly Step[] {
+  if (file !== undefined) return [{ command: `printf %s ${quoted(body)} >${file}`, expected: [] }];
+  if (language !== "console") return [];
+  return body.split(/^(?=\w*\$ )/m).flatMap((part) => {
+    const [, user = "", rest] = /^(\w*)\$ (.*)/s.exec(part.trimEnd()) ?? [];
+    const [command, ...expected] = rest?.split("\n") ?? [];
+    return command === undefined ? [] : [{ user, command, expected }];
   });
 }
 
