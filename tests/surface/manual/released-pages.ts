@@ -1,0 +1,21 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { extractRelease, isInHistory, LAST_RELEASE } from "../../cluster/harness/old-build.ts";
+
+/** The last release's pages by name, with its README as `README`. Empty in a shallow clone. */
+export async function releasedPages(): Promise<ReadonlyMap<string, string>> {
+  if (!(await isInHistory(LAST_RELEASE))) return new Map();
+  const directory = mkdtempSync(join(tmpdir(), "nl-manual-"));
+  try {
+    await extractRelease(LAST_RELEASE, directory, ["README.md", "cmd/help/*.md"]);
+    const paths = readdirSync(join(directory, "cmd/help"))
+      .filter((name) => name !== "README.md")
+      .sort()
+      .map((name) => `cmd/help/${name}`);
+    const read = (path: string): string => readFileSync(join(directory, path), "utf8");
+    return new Map([...paths, "README.md"].map((path) => [basename(path, ".md"), read(path)]));
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
