@@ -1,10 +1,10 @@
 import type { Job } from "../../client/client.ts";
-import { mayOffer } from "../../model/users/may-offer.ts";
+import { mayOffer, mayUseAccount } from "../../model/users/may-offer.ts";
 import { type Action, OPERATIONS } from "./keymap.ts";
 import type { Model } from "./model.ts";
 import { isSingleServer } from "./peer-rows.ts";
 import { chosenSchedule } from "./schedule-selection.ts";
-import { selectedNode } from "./selection.ts";
+import { selectedFlow, selectedNode } from "./selection.ts";
 import type { UiState } from "./ui-state.ts";
 
 type Context = { readonly ui: UiState; readonly model: Model };
@@ -23,12 +23,25 @@ export function isOffered({ ui, model }: Context, action: Action, job: Job | und
   if (!suits(ui, action, job)) return false;
   const operation = OPERATIONS[action];
   if (operation === undefined) return true;
-  const schedule = ["schedules", "runs"].includes(ui.view) ? chosenSchedule(ui) : undefined;
-  const owner = operation.startsWith("Nodes.")
-    ? (model.nodes.get(selectedNode(ui, model) ?? "")?.owner ?? "")
-    : (job ?? schedule)?.principal;
-  const shared = job?.schedule ?? schedule?.definition?.name;
-  return !ui.isReadOnly && mayOffer(model.polled.viewer ?? null, operation, owner, shared);
+  if (ui.isReadOnly || isForeignAccount(model, action, job)) return false;
+  const viewer = model.polled.viewer ?? null;
+  if (operation.startsWith("Nodes."))
+    return mayOffer(viewer, operation, model.nodes.get(selectedNode(ui, model) ?? "")?.owner ?? "");
+  const { principal, schedule } = job ?? selectedWork(ui) ?? {};
+  return mayOffer(viewer, operation, principal, schedule);
+}
+
+/** Whether the action would start a process as the Unix account of another user. */
+function isForeignAccount({ polled }: Model, action: Action, job: Job | undefined): boolean {
+  if (!job?.spec?.here || (action !== "rerun" && action !== "shell")) return false;
+  return !mayUseAccount(polled.viewer ?? null, job.principal, job.schedule);
+}
+
+/** The flow or schedule that is selected in a view without jobs. */
+function selectedWork(ui: UiState): Pick<Job, "principal" | "schedule"> | undefined {
+  if (ui.view === "flows") return selectedFlow(ui);
+  const chosen = ["schedules", "runs"].includes(ui.view) ? chosenSchedule(ui) : undefined;
+  return chosen && { principal: chosen.principal, schedule: chosen.definition?.name ?? "" };
 }
 
 function suits({ view, marked }: UiState, action: Action, job: Job | undefined): boolean {

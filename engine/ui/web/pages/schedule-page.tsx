@@ -18,7 +18,13 @@ import { cancelBackfill, changeSchedule } from "../schedule-actions.ts";
 import { clockTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
 import { EmptyPage } from "./empty-page.tsx";
-import { offersValues, ScheduleActions, ScheduleStatus, timingText } from "./schedules-page.tsx";
+import {
+  offersValues,
+  ScheduleActions,
+  ScheduleStatus,
+  timingText,
+  usesAccount,
+} from "./schedules-page.tsx";
 
 const POLL_MILLIS = 3_000;
 const RUNS = 36;
@@ -127,7 +133,12 @@ function BackfillButton({ schedule, onStart, onCancel }: BackfillButtonProps) {
   const isRunning = schedule.backfill?.state === "running";
   const operation = isRunning ? "Schedules.CancelBackfill" : "Schedules.BackfillSchedule";
   return (
-    <Allowed to={operation} owner={schedule.by} schedule={schedule.name}>
+    <Allowed
+      to={operation}
+      owner={schedule.by}
+      schedule={schedule.name}
+      usesAccount={!isRunning && usesAccount(schedule)}
+    >
       <button type="button" onClick={isRunning ? onCancel : onStart}>
         {isRunning ? "Cancel backfill" : "Backfill"}
       </button>

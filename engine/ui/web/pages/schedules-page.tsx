@@ -107,6 +107,10 @@ type Change = "run" | "pause" | "resume";
 export const offersValues = (viewer: Viewer | null, { parameters, by }: ScheduleRecord): boolean =>
   parameters.length > 0 && mayOffer(viewer, "Schedules.PutSchedule", by);
 
+/** Whether it runs as the Unix account of its owner. A list has no specs, so the server decides there. */
+export const usesAccount = ({ jobs }: ScheduleRecord): boolean =>
+  jobs.some(({ spec }) => spec?.here);
+
 type TableProps = {
   readonly list: ScheduleSummariesRecord;
   readonly onChange: (schedule: ScheduleRecord, change: Change) => void;
@@ -219,15 +223,20 @@ export function ScheduleStatus({ schedule, last, now }: StatusProps) {
   );
 }
 
-export function ScheduleActions({
-  schedule: { name, paused, by },
-  onChange,
-}: Pick<ItemProps, "schedule" | "onChange">) {
+export function ScheduleActions({ schedule, onChange }: Pick<ItemProps, "schedule" | "onChange">) {
+  const { name, paused, by } = schedule;
   return (
-    <Allowed to="Schedules.RunSchedule" owner={by} schedule={name}>
-      <button type="button" aria-label={`Run now: ${name}`} onClick={() => onChange("run")}>
-        Run now
-      </button>
+    <Allowed to="Schedules.PauseSchedule" owner={by} schedule={name}>
+      <Allowed
+        to="Schedules.RunSchedule"
+        owner={by}
+        schedule={name}
+        usesAccount={usesAccount(schedule)}
+      >
+        <button type="button" aria-label={`Run now: ${name}`} onClick={() => onChange("run")}>
+          Run now
+        </button>
+      </Allowed>
       <button
         type="button"
         aria-label={`${paused ? "Resume" : "Pause"} ${name}`}
