@@ -104,9 +104,9 @@ async function run(
   signal: AbortSignal,
 ): Promise<ProbeOutcome> {
   const late = { kind: "interrupted", detail: "a test job did not finish in time" } as const;
-  const output = { stdout: "", stderr: "" };
+  const chunks = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
   const onOutput: TaskLaunch["onOutput"] = (stream, bytes) => {
-    output[stream] += Buffer.from(bytes).toString();
+    chunks[stream].push(Buffer.from(bytes));
   };
   const started = await driver.start({ ...launch, onOutput });
   if (!started.ok) {
@@ -118,7 +118,8 @@ async function run(
     await started.value.kill();
     return late;
   }
-  return outcomeOf(exit, output, launch);
+  const textOf = (stream: OutputStream): string => Buffer.concat(chunks[stream]).toString();
+  return outcomeOf(exit, { stdout: textOf("stdout"), stderr: textOf("stderr") }, launch);
 }
 
 function outcomeOf(exit: TaskExit, output: Output, launch: ProbeLaunch): ProbeOutcome {

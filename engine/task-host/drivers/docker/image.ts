@@ -102,7 +102,7 @@ async function pull(
   );
   try {
     const stream = await docker.createImage(login, { ...pullSource(image), abortSignal });
-    for await (const chunk of stream) progress.take(chunk.toString());
+    for await (const chunk of stream) progress.take(Buffer.from(chunk));
     return progress.error;
   } catch (error) {
     if (httpStatus(error) === null) throw error;

@@ -7,7 +7,7 @@ const LONG_AGO = Number.NEGATIVE_INFINITY;
 function firstWord(...items: readonly object[]): string | undefined {
   const reported: string[] = [];
   const progress = new PullProgress((startProgress) => reported.push(startProgress), LONG_AGO);
-  progress.take(items.map((item) => `${JSON.stringify(item)}\n`).join(""));
+  progress.take(Buffer.from(items.map((item) => `${JSON.stringify(item)}\n`).join("")));
   return reported[0];
 }
 
@@ -29,7 +29,7 @@ test.each([{ error: "denied" }, { errorDetail: { message: "denied" } }])(
   (item) => {
     const progress = new PullProgress(() => {});
 
-    progress.take(`${JSON.stringify(item)}\n`);
+    progress.take(Buffer.from(`${JSON.stringify(item)}\n`));
 
     expect(progress.error).toBe("denied");
   },

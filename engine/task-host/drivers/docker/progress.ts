@@ -16,6 +16,7 @@ type Item = {
 export class PullProgress {
   readonly #onProgress: (startProgress: string) => void;
   readonly #layers = new Map<string, { readonly current: number; readonly total: number }>();
+  readonly #decoder = new TextDecoder();
   #rest = "";
   #reportedAt: number;
   /** An error reported after the response began as a success, or null. */
@@ -27,8 +28,8 @@ export class PullProgress {
     this.#reportedAt = startedAt;
   }
 
-  take(text: string): void {
-    const lines = (this.#rest + text).split("\n");
+  take(bytes: Uint8Array): void {
+    const lines = (this.#rest + this.#decoder.decode(bytes, { stream: true })).split("\n");
     this.#rest = lines.pop() ?? "";
     for (const line of lines) if (line.trim() !== "") this.#takeItem(JSON.parse(line));
   }
