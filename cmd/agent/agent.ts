@@ -1,7 +1,6 @@
 import { writeSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { succeeds } from "../../engine/lib/result.ts";
-import { defaultSizeLimit } from "../../engine/model/blobs/store-limits.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import { STAYS_STOPPED } from "../../engine/model/node/node-warnings.ts";
 import { missingEnvironment } from "../../engine/model/node/runtime-environment.ts";
@@ -27,6 +26,7 @@ import { writeProcessFile } from "../data-root/process-file.ts";
 import { connectAsNode, untilShutdown } from "./drain-on-exit.ts";
 import { ephemeralDirectory } from "./ephemeral-directory.ts";
 import { fitMinFree } from "./fit-min-free.ts";
+import { hostSettingsOf } from "./host-settings-of.ts";
 import { hideJoinSecret, JOIN_ARGS, joinOrMove } from "./join-or-move.ts";
 import { readMovedMembers } from "./moved-members.ts";
 import { awaitSavedAddress } from "./own-address.ts";
@@ -288,22 +288,7 @@ async function createTaskHosts({ directory, config, logger }: Serving, nodeId: s
         ...(plainFor === "everyone" ? ["--allow-plain"] : []),
       ),
     permissions: withSealed(config.permissions, directory),
-    settings: {
-      ...config.drivers,
-      hasPlainFallback: config.plainFallback === "on",
-      get minFreeBytes() {
-        return config.minFreeBytes;
-      },
-      get reusesContainers() {
-        return config.containerReuse === "on";
-      },
-      get sandboxReuse() {
-        return config.sandboxReuse;
-      },
-      get artifactLimitBytes() {
-        return config.artifactLimitBytes ?? defaultSizeLimit(config.storeLimitBytes);
-      },
-    },
+    settings: hostSettingsOf(config),
     logger,
   });
 }
