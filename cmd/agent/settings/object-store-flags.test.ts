@@ -13,6 +13,7 @@ test("object storage is off by default, and its URL loses a trailing slash", () 
 test.each([
   [{ store: "s3://id:hunter2@bucket/a" }, "--store must have the form s3://bucket/prefix"],
   [{ store: "s3://bucket/../a" }, "--store must have the form s3://bucket/prefix"],
+  [{ store: `s3://bucket/${"a".repeat(800)}` }, "--store must have the form s3://bucket/prefix"],
   [{ "backup-keep": "3" }, "--backup-keep requires --store"],
   [{ "backup-every": "0s" }, '--backup-every must be at least 1s, not "0s"'],
   [

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { JobStatus, ListJobsRequest } from "../../../proto/gen/compat/nomad_lite.ts";
 import { LogEntry } from "../../../proto/gen/nl/v1/cluster.ts";
 import { type DeepPartial, Job, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
@@ -6,6 +6,7 @@ import { ListNodesResponse, NodesService } from "../../../proto/gen/nl/v1/nodes.
 import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { err, ok } from "../../lib/result.ts";
 import { type ErrorCode, nlError } from "../../model/error-code.ts";
+import { REDACTED } from "../../model/jobs/redacted.ts";
 import { TYPE_LABEL } from "../../model/jobs/template-labels.ts";
 import { job as jobId } from "../../state/testing/test-cluster.ts";
 import { value } from "../testing/live-cluster.ts";
@@ -13,7 +14,7 @@ import type { CompatCall } from "./call-api.ts";
 import { conductorJob, conductorJobWithResult } from "./conductor/job.ts";
 import { listConductorJobs } from "./conductor/jobs.ts";
 import { commandLine, jobInfo } from "./nomad-lite/job-info.ts";
-import { listNomadJobs } from "./nomad-lite/list-jobs.ts";
+import { listNomadJobs, streamJobs } from "./nomad-lite/list-jobs.ts";
 import { toNomadCommand } from "./nomad-lite/log-command.ts";
 import { readOutputBytes } from "./output.ts";
 
@@ -33,7 +34,9 @@ function clusterWith(jobs: readonly Job[], chunks: readonly Chunk[] = []): Compa
     if (path !== listJobs.path) return ok(NodesService.listNodes.responseSerialize(nodes));
     const request = listJobs.requestDeserialize(asBuffer(bytes));
     const matching = jobs.filter(
-      ({ nodeId, submittedAt }) =>
+      ({ nodeId, submittedAt, state }) =>
+        (request.states.length === 0 || request.states.includes(state)) &&
+        (!request.deadLetters || state === "failed") &&
         (request.nodeId || nodeId) === nodeId &&
         request.submittedSince <= submittedAt &&
         submittedAt < (request.submittedBefore || Infinity),
@@ -53,12 +56,13 @@ function clusterWith(jobs: readonly Job[], chunks: readonly Chunk[] = []): Compa
   return { api: { call, readOutput }, caller: {} } as unknown as CompatCall;
 }
 
-/** Every second job is on n1, and every third runs `make`. */
+/** Every second job is on n1, every third runs `make`, and one has failed. */
 const JOBS = [6, 5, 4, 3, 2, 1].map((number) =>
   jobWith({
     id: jobId(number),
     submittedAt: number,
     nodeId: number % 2 === 0 ? "n1" : "",
+    state: number === 5 ? "failed" : "pending",
     spec: { command: [number % 3 === 0 ? "Make" : "true"] },
   }),
 );
@@ -93,9 +97,72 @@ test.each<[Partial<ListJobsRequest>, readonly (readonly number[])[], number]>([
   expect(listed).toEqual([...pages]);
 });
 
+describe("with more jobs than one native page has", () => {
+  const many = Array.from({ length: 1_001 }, (_, at) =>
+    jobWith({ id: jobId(1_001 - at), spec: { command: [at % 500 === 0 ? "make" : "true"] } }),
+  );
+
+  /** Each page of the jobs that run `make`: its length, the total, and the native calls for it. */
+  async function pagesOf(pageSize: number) {
+    const cluster = clusterWith(many);
+    const calls = spyOn(cluster.api, "call");
+    const pages = [];
+    let pageToken = "";
+    do {
+      const request = ListJobsRequest.create({ commandFilter: "make", pageSize, pageToken });
+      const page = value(await listNomadJobs(cluster, request));
+      // One call lists the nodes.
+      pages.push([page.jobs.length, page.totalCount, calls.mock.calls.length - 1]);
+      calls.mockClear();
+      pageToken = page.nextPageToken;
+    } while (pageToken !== "");
+    return pages;
+  }
+
+  test("nomad-lite's first page counts all matches, and later ones read only what they need", async () => {
+    expect(await pagesOf(1)).toEqual([
+      [1, 3, 2],
+      [1, 3, 1],
+      [1, 3, 1],
+    ]);
+  });
+
+  test("nomad-lite reads on until a later page is full", async () => {
+    const request = { commandFilter: "make", pageSize: 3, pageToken: "~3" };
+
+    const { jobs } = value(await listNomadJobs(clusterWith(many), ListJobsRequest.create(request)));
+
+    expect(jobs).toHaveLength(3);
+  });
+
+  test("nomad-lite stops at a later page that is full", async () => {
+    const cluster = clusterWith(many);
+    const calls = spyOn(cluster.api, "call");
+    const request = { commandFilter: "make", pageSize: 2, pageToken: "~3" };
+
+    await listNomadJobs(cluster, ListJobsRequest.create(request));
+
+    expect(calls).toHaveBeenCalledTimes(2);
+  });
+});
+
+test("nomad-lite's stream has every page, and ends with an error", async () => {
+  const platform = { clock: { monotonicMillis: () => 0 } };
+  const cluster = { ...clusterWith(JOBS), platform } as CompatCall;
+  const streamed = async () =>
+    (await Array.fromAsync(streamJobs(cluster, { pageSize: 4 }))).map(
+      (one) => one.ok && one.value.createdAtMs,
+    );
+
+  expect(await streamed()).toEqual([6, 5, 4, 3, 2, 1]);
+  spyOn(cluster.api, "call").mockResolvedValue(err(nlError("no_leader", "")));
+  expect(await streamed()).toEqual([false]);
+});
+
 test.each([
   [{ offset: 1, limit: 2 }, [5, 4]],
   [{ offset: 4, limit: 0 }, [2, 1]],
+  [{ offset: 0, limit: 0, statusFilter: "failed" }, [5]],
   [{ offset: -1, limit: 1 }, [6]],
   [{ offset: 19_999, limit: 2 }, "invalid_argument"],
 ])("Conductor lists %j as %j", async (page, expected) => {
@@ -129,13 +196,21 @@ describe("an entry of the log", () => {
     })?.commandType?.value;
 
   test("reports each attempt with nomad-lite's state", () => {
-    const words = ["starting", "running", "declined", "cancelled", "exited 0", "exited 3", "lost"];
+    const words = [
+      "starting",
+      "running",
+      "declined",
+      "cancelled",
+      "exited 0",
+      "exited 3",
+      "lost 0",
+    ];
     const { RUNNING, PENDING, CANCELLED, COMPLETED, FAILED } = JobStatus;
 
     const value = translate("report-attempts", words.map((word) => `${ID}.1 ${word}`).join(", "));
 
     const states = [RUNNING, RUNNING, PENDING, CANCELLED, COMPLETED, FAILED, FAILED];
-    const exitCodes = { 4: 0, 5: 3 } as Record<number, number>;
+    const exitCodes = { 4: 0, 5: 3, 6: 0 } as Record<number, number>;
     expect(value).toMatchObject({
       updates: states.map((status, at) => ({ status, exitCode: exitCodes[at] })),
     });
@@ -148,6 +223,10 @@ describe("an entry of the log", () => {
       command: "true",
       image: "alpine",
     });
+    expect(translate("submit-jobs", ID, [jobWith({ spec: {} })])).toHaveProperty(
+      "image",
+      undefined,
+    );
     expect(translate("submit-jobs", ID)).toMatchObject({ command: ID, createdAtMs: 0 });
   });
 });
@@ -186,6 +265,12 @@ test.each<[DeepPartial<Job>, string, object | undefined]>([
     "timed out",
     undefined,
   ],
+  [{ ...RAN, state: "failed", detail: "timed out" }, "timed out: last", { success: false }],
+  [
+    { reason: "backoff", attempts: [{ startedAt: 1, exitCode: 3 }] },
+    "exit code 3: last",
+    undefined,
+  ],
   [{ reason: "queued", attempts: [{ end: "lost" }] }, "", undefined],
 ])("Conductor gets a result only for a finished job, case %#", async (fields, message, result) => {
   const job = await conductorJobWithResult(clusterWith([], [OUT, ERR]), jobWith(fields));
@@ -195,9 +280,19 @@ test.each<[DeepPartial<Job>, string, object | undefined]>([
 });
 
 test("Conductor counts only retries, and not attempts after a lost node", () => {
-  const attempts = ["first", "retry", "node-lost", "retry"].map((cause) => ({ cause }));
+  const attempts = ["first", "retry", "node-lost", "retry", "retry"].map((cause) => ({ cause }));
 
-  expect(conductorJob(jobWith({ attempts })).retryCount).toBe(2);
+  expect(conductorJob(jobWith({ attempts })).retryCount).toBe(3);
+});
+
+test("Conductor gets neither times nor output for what has not happened", async () => {
+  const cluster = clusterWith([], [OUT]);
+  const reading = spyOn(cluster.api, "readOutput");
+
+  const job = await conductorJobWithResult(cluster, jobWith({ startedAt: 10 }));
+
+  expect([job.startedAt, job.completedAt]).toEqual([new Date(10), undefined]);
+  expect(reading).not.toHaveBeenCalled();
 });
 
 const TYPED = { labels: { [TYPE_LABEL]: "t" }, stdin: btoa("input") };
@@ -209,6 +304,7 @@ test.each<[DeepPartial<Job>["spec"], string]>([
   [{ ...TYPED, files: [{ path: "/a" }, PAYLOAD] }, "file"],
   [{ ...TYPED, files: [{ path: "/a" }] }, "input"],
   [{ ...TYPED, files: [{ path: "/a", executable: true }] }, `nl:payload-of:${ID}`],
+  [{ ...TYPED, stdin: REDACTED }, `nl:payload-of:${ID}`],
   [{ ...TYPED, upload: "hash" }, `nl:payload-of:${ID}`],
   [{ ...TYPED, upload: "hash", labels: {} }, "input"],
 ])("Conductor gets a job's payload, or a reference to it, case %#", (spec, payload) => {

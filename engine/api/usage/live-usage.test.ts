@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import type { ReadUsageResponse } from "../../../proto/gen/nl/v1/usage.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
@@ -7,6 +7,7 @@ import type { Clock } from "../../platform/clock.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { node, TestCluster } from "../../state/testing/test-cluster.ts";
 import { LiveUsage } from "./live-usage.ts";
+import { usedBy } from "./used-by.ts";
 
 const encoded = (usage: ReadUsageResponse) =>
   ok(NodesService.readLocalUsage.responseSerialize(usage));
@@ -85,4 +86,37 @@ test("queries a node at most once a second, and a lost node not at all", async (
   await usage.read();
 
   expect(called).toHaveLength(2);
+});
+
+test("lists only the attempts that run, in the order of their ids", async () => {
+  const { cluster, usage } = twoNodes(() => encoded({ tasks: [] }));
+  cluster.start(3, {}, 1);
+  cluster.submit(4);
+  cluster.assign(4);
+
+  const { jobs } = await usage.read();
+
+  expect(jobs.map(({ jobId }) => jobId)).toEqual([1, 2, 3].map((one) => cluster.job(one).id));
+});
+
+test("a job has the usage of its latest attempt once that has ended", () => {
+  const cluster = new TestCluster({ nodes: 1 });
+  const used = (number: number) => usedBy(cluster.job(number), cluster.state);
+  cluster.submit(1);
+  cluster.start(2);
+  cluster.start(3);
+
+  cluster.report(3, { end: "exited", exitCode: 0, peakMemoryBytes: 7 });
+
+  expect([used(1), used(2), used(3)?.peakMemoryBytes]).toEqual([undefined, undefined, 7]);
+});
+
+test("lists the nodes by id, and does not query one that has not registered", async () => {
+  const { cluster, usage, called } = twoNodes(() => encoded({ tasks: [] }));
+  const reversed = [{ ...cluster.node(2), registered: false }, cluster.node(1)];
+  using _ = spyOn(cluster.state.nodes, "values").mockImplementation(() => reversed.values());
+
+  const { nodes } = await usage.read();
+
+  expect([nodes.map(({ nodeId }) => nodeId), called]).toEqual([[node(1), node(2)], []]);
 });
