@@ -61,6 +61,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "engine/api/reruns/operator-repair.test.ts",
     "engine/schedules/api/returned-schedule.test.ts",
     "tests/lineage/interfaces.test.ts",
+    "tests/tables/controls.test.ts",
     // It mounts file systems as root.
     "tests/uploads/exact-work.test.ts",
     // Their programs read what an everyday change edits: pages, metrics, messages and the client.

@@ -9,6 +9,7 @@ import { value } from "../../engine/api/testing/live-cluster.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import {
   differingSettings,
+  hasMoreThan,
   hasOwnFlag,
   holdsLevel,
 } from "../../engine/model/node/server-settings.ts";
@@ -131,13 +132,28 @@ test("each shared setting has an example, and each setting of notifications is s
   expect(unlisted).toEqual(["notify-smtp-helo"]);
 });
 
+test.each(["notifications", "sign-on", "backups"] as const)(
+  "only the server with the settings for %s has more than the other",
+  async (service) => {
+    const [all, none] = [await serverOf(await configOf(ALL)), await serverOf(await configOf({}))];
+
+    expect(hasMoreThan(all, none, service)).toBe(true);
+    expect(hasMoreThan(none, all, service)).toBe(false);
+    expect(hasMoreThan(all, all, service)).toBe(false);
+  },
+);
+
 describe.each(Object.entries(EXAMPLES))("%s", (flag, [, second]) => {
   const name = sharedName(flag);
 
-  test("is compared", async () => {
+  test("is compared in both directions, also with a server that has no settings", async () => {
+    const [all, none] = [await configOf(ALL), await configOf({})];
     const changed = await configOf({ ...ALL, [flag]: second });
 
-    expect(await differences(await configOf(ALL), changed)).toEqual([name]);
+    expect(await differences(all, changed)).toEqual([name]);
+    expect(await differences(changed, all)).toEqual([name]);
+    expect(await differences(all, none)).toContain(name);
+    expect(await differences(none, all)).toContain(name);
   });
 
   test("is restored from a backup", async () => {

@@ -30,7 +30,7 @@ const OWN_TIMEOUT =
 /** How the text of a test shows what it needs: one process; real nodes; root or other programs. */
 const NEEDS: Readonly<Record<Tier, RegExp>> = {
   default: /^/,
-  ci: /\b(LiveCluster|Repository)\.start\(|\bsetUpAdoptedCrontab\(|isMissing\("/,
+  ci: /\b(LiveCluster|Repository|StillCluster)\.start\(|\bsetUpAdoptedCrontab\(|isMissing\("/,
   release: /isMissing\("|\/old-build\.ts"/,
 };
 

@@ -35,6 +35,7 @@ export async function headlessTop(client: Client) {
   await until(() => store.model.status !== null && store.model.nodes.size > 0);
   await poll();
   return {
+    store,
     screen,
     /** Returns the screen once the cluster has answered. */
     async press(...keys: readonly string[]): Promise<string> {

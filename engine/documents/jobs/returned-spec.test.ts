@@ -3,6 +3,8 @@ import { Job } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import type { Values } from "../../model/job-fields/field.ts";
 import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
+import { fieldChanges } from "../../model/job-fields/same-work.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { jobRecord } from "../../records/job-record.ts";
 import { parseJobSpec } from "./parse-job-spec.ts";
@@ -89,3 +91,20 @@ test("what would become another job than it reads is rejected", () => {
   }
   expect(submit(element.spec)).toMatchObject({ ok: false });
 });
+
+test.each(FILES.map((file) => [file]))(
+  "adding or removing these fields is the same change of a step's work: %j",
+  (file) => {
+    const [plain, other] = [record({}).parsed.value, record(file).parsed.value];
+    const hasWork = Object.entries(JOB_FIELDS).some(
+      ([key, { changesWork }]) =>
+        changesWork && !Bun.deepEquals(plain[key as keyof JobSpec], other[key as keyof JobSpec]),
+    );
+
+    const added = fieldChanges(plain, other);
+
+    expect(added.length > 0).toBe(hasWork);
+    expect(fieldChanges(other, plain).toSorted()).toEqual(added.toSorted());
+    expect(fieldChanges(other, other)).toEqual([]);
+  },
+);

@@ -24,8 +24,8 @@ export class FakeOutput {
   }
 
   async *read(request: Parameters<OutputReader["read"]>[0]): AsyncGenerator<OutputChunk> {
-    const { follow, signal } = request;
-    let { offset } = request;
+    const { follow, tailBytes, signal } = request;
+    let offset = Math.max(request.offset, tailBytes > 0 ? this.length - tailBytes : 0);
     for (;;) {
       const data = this.#bytes.subarray(offset);
       const complete = this.#isClosed || !follow;

@@ -37,8 +37,14 @@ export const jobWith = (fields: jobs.DeepPartial<jobs.Job>) =>
 
 export const nodeWith = (number: number, fields: nodes.DeepPartial<nodes.Node> = {}) =>
   nodes.Node.create({
-    ...{ id: `n${number}`, peerId: number, rpcAddress: `host${number}`, status: "ready" },
-    ...{ roles: ["server", "worker"], liveness: "alive", eligibility: "ready", ...fields },
+    id: `n${number}`,
+    peerId: number,
+    rpcAddress: `host${number}`,
+    status: "ready",
+    roles: ["server", "worker"],
+    liveness: "alive",
+    eligibility: "ready",
+    ...fields,
   });
 
 const NATIVE: ServiceDefinition = {

@@ -108,7 +108,7 @@ const tooLong = (): NlError =>
   );
 
 /** Null stands for a line that is too long to be kept. */
-async function* linesOf(
+export async function* linesOf(
   request: Request,
 ): AsyncGenerator<{ readonly number: number; readonly text: string | null }> {
   const decoder = new StreamDecoder();
