@@ -158,7 +158,7 @@ async function expandSelection(
   const { run, isListed, filter } = selection;
   const { flow = "" } = filter;
   noteOutcome(run?.flow, world);
-  const defaults = defaultStates(args, run !== null && isNamed(args));
+  const defaults = defaultStates(args, isNamed(args));
   const { states = [] } = selectionOf(args, world, defaults);
   for (const note of deletedStepNotes(run, filter.name, states)) gaps.add(note);
   const listed = await jobsOf([selection]);
@@ -214,12 +214,12 @@ const hasAllAttempts = (args: LogsArgs): boolean => args.attempt === "all";
 const hasAllFinished = (states: readonly string[]): boolean =>
   states.length === 0 || FINISHED_STATES.every((state) => states.includes(state));
 
-/** Following a run or a batch includes its finished jobs, as following a job includes its past. */
-function defaultStates(args: LogsArgs, isRun: boolean): readonly string[] {
+/** Following a run, an array or a batch includes its finished jobs, as a job includes its past. */
+function defaultStates(args: LogsArgs, isRunOrArray: boolean): readonly string[] {
   // A job that waits for a retry has earlier attempts.
   if (hasAllAttempts(args)) return [...LIVE_STATES, ...FINISHED_STATES];
   if (!args.follow) return ["running", ...FINISHED_STATES];
-  const isWhole = isRun || isAnyGiven(args, BATCH_FLAGS);
+  const isWhole = isRunOrArray || isAnyGiven(args, BATCH_FLAGS);
   return isWhole ? [...LIVE_STATES, ...FINISHED_STATES] : LIVE_STATES;
 }
 

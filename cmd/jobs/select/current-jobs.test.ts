@@ -293,6 +293,12 @@ test("following a filter includes the jobs that have finished", async () => {
   expect((await nl("logs -f -l b=follow --state running")).rows).toEqual([]);
 });
 
+test("following an array includes the elements that have finished", async () => {
+  const [id] = (await submit("b=followed", line("e", {}, { array: { count: 3 } }))).lines;
+
+  expect((await nl(`logs -f ${id}`)).rows.sort()).toEqual(["e0", "e1", "e2"]);
+});
+
 test("a rerun of an unfinished job is rejected until it is cancelled", async () => {
   const [id = ""] = (await nl("submit -q --require disk=none -- true")).lines;
   const client = await repository.client("ci");
