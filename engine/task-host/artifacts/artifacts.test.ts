@@ -211,7 +211,10 @@ test.each([
   expect(Object.keys(await kept())).toEqual(["small"]);
 });
 
-test("many small artifacts share a file, and a large one has its own", async () => {
+test.each([
+  [true, 10],
+  [false, 102],
+])("if sharing is %p, 101 small artifacts and a large one take %i files", async (may, count) => {
   const spec = specOf({ artifacts: ["*"] });
   const names = Array.from({ length: 100 }, (_, at) => `${at}`);
   const others = { empty: "", large: "x".repeat(70_000) };
@@ -222,10 +225,11 @@ test("many small artifacts share a file, and a large one has its own", async () 
   for (const [name, text] of Object.entries(others))
     writeFileSync(join(directory, "artifacts-work", name), text);
 
-  expect(await collect(spec)).toBe("");
+  const task = { directory, target: join(directory, "output"), mayShareFiles: may };
+  expect((await collectArtifacts(spec, task)).note).toBe("");
 
-  const stored = readdirSync(join(directory, "output")).filter((name) => /^artifact-/.test(name));
-  expect(stored).toHaveLength(10);
+  const stored = readdirSync(task.target).filter((name) => /^artifact-/.test(name));
+  expect(stored).toHaveLength(count);
   const small = Object.fromEntries(names.map((name) => [name, `/work/${name}`]));
   expect(await kept()).toEqual({ ...small, ...others });
 });
