@@ -31,7 +31,7 @@ describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("a cloned host", 
   });
   afterAll(() => lab.close());
 
-  test.each(["add", "remove"])(
+  test.each(["remove", "add"])(
     "is rejected by nl cluster %s, and its original stays",
     async (verb) => {
       const { code, output } = await site.attempt("desk", `nl cluster ${verb} clone`);

@@ -83,6 +83,6 @@ describe.skipIf(pages.size === 0)("the manual of the last release", () => {
 
     const counts = Object.fromEntries([...groups].map(([kind, { length }]) => [kind, length]));
 
-    expect(counts).toEqual({ run: 180, unchanged: 7, validated: 18, parsed: 44, "no input": 14 });
+    expect(counts).toEqual({ run: 178, unchanged: 9, validated: 18, parsed: 44, "no input": 14 });
   });
 });

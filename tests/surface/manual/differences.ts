@@ -23,7 +23,7 @@ export const DIFFERENCES: readonly Difference[] = [
     page: "alerts",
     example: "nl schedule edit backup",
     row: "An adopted line has `alert: {failing: true}`",
-    prints: "alert",
+    prints: 'duplicate key "alert"',
     upgraded: `VISUAL="sed -i '/^    alert:/a\\      no_success_for: 26h'" nl schedule edit backup`,
   },
   {

@@ -63,6 +63,7 @@ const USES: Readonly<Record<string, Readonly<Record<string, Use>>>> = {
     "make -j": run((body) => `${prompted(body)}$ cat all.txt\nhello, ada\nhello, bob`),
     "pip install": NO_INPUT,
     "mkdir -p ~/.local/bin": RECIPES,
+    "rule count": RECIPES,
     "snakemake ": RECIPES,
     "import json": RECIPES,
     "on: push": RECIPES,
@@ -78,7 +79,7 @@ const USES: Readonly<Record<string, Readonly<Record<string, Use>>>> = {
     "nl schedule": run((body) => prompted(body.replace("load report", "dump sales")), "repairs"),
   },
   placement: { "require:": validated((body) => `${body}run: date`) },
-  python: { "uv lock": unchanged("integrations/uv") },
+  python: { UV_CACHE_DIR: unchanged("integrations/uv"), "uv lock": unchanged("integrations/uv") },
   "replace-cron": { "0 3 * * *": run(() => "$ nl schedule history backup | grep completed") },
   requirements: { "--security-opt": NO_INPUT },
   reruns: {
