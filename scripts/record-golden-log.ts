@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../engine/lib/result.ts";
-import { FLOWS_LEVEL, OUTCOMES_LEVEL, OVERDUE_LEVEL } from "../engine/model/feature-level.ts";
+import { FORMER_DEFAULTS_LEVEL, OLDEST_LEVEL } from "../engine/model/feature-level.ts";
 import type { CommandBody } from "../engine/state/command.ts";
 import { encodeState } from "../engine/state/snapshot/state-walk.ts";
 import { TestCluster } from "../engine/state/testing/test-cluster.ts";
@@ -19,15 +19,17 @@ import { LEVEL_11_SCHEDULES } from "../tests/golden/logs/scenarios/level-11-sche
 import { LEVEL_12_ALERTS } from "../tests/golden/logs/scenarios/level-12-alerts.ts";
 import { LEVEL_12_ATTEMPTS } from "../tests/golden/logs/scenarios/level-12-attempts.ts";
 import { LEVEL_12_DEFERRAL } from "../tests/golden/logs/scenarios/level-12-deferral.ts";
-import { riseToLevel12 } from "../tests/golden/logs/scenarios/level-12-rise.ts";
 import { LEVEL_12_RUNS } from "../tests/golden/logs/scenarios/level-12-runs.ts";
-import {
-  LEVEL_14_CLUSTER,
-  riseToLevel14,
-} from "../tests/golden/logs/scenarios/level-14-cluster.ts";
+import { LEVEL_14_CLUSTER } from "../tests/golden/logs/scenarios/level-14-cluster.ts";
 import { LEVEL_14_SCHEDULES } from "../tests/golden/logs/scenarios/level-14-schedules.ts";
+import { LEVEL_15_CLUSTER } from "../tests/golden/logs/scenarios/level-15-cluster.ts";
+import {
+  LEVEL_15_SCHEDULES,
+  riseToLevel15,
+} from "../tests/golden/logs/scenarios/level-15-schedules.ts";
 import { leaveRecords, RARE_CASES } from "../tests/golden/logs/scenarios/rare-cases.ts";
 import {
+  DAY,
   OWNER,
   type Recorder,
   type Rise,
@@ -38,10 +40,10 @@ import { reject } from "./command-line.ts";
 
 /**
  * Records the golden log of a feature level. Repeat it if the level changes before its release. The
- * log passes through the earlier levels, so that it also has their records and each upgrade.
+ * log begins at the oldest level that this version runs, so that it also has each upgrade from there.
  */
 
-const EARLIER_LEVEL_ENTRIES = 200;
+const EARLIER_LEVEL_ENTRIES = 1_000;
 /** The log continues beyond the minimum until it covers the level. */
 const ENTRIES_MIN = 6_000;
 /** The default tier replays the newest log, so another seed is better than a longer log. */
@@ -66,12 +68,11 @@ const scenarios = [
   ...LEVEL_12_ATTEMPTS,
   ...LEVEL_14_SCHEDULES,
   ...LEVEL_14_CLUSTER,
+  ...LEVEL_15_SCHEDULES,
+  ...LEVEL_15_CLUSTER,
   ...LEVEL_11_NODES,
 ];
-const rises: Readonly<Record<number, Rise>> = {
-  [OUTCOMES_LEVEL]: riseToLevel12,
-  [OVERDUE_LEVEL]: riseToLevel14,
-};
+const rises: Readonly<Record<number, Rise>> = { [FORMER_DEFAULTS_LEVEL]: riseToLevel15 };
 
 for (let seed = featureLevel; seed < featureLevel + SEEDS_MAX; seed++) {
   const log = recordLog(new SimRandom(seed, "golden log"));
@@ -86,8 +87,9 @@ reject("extend the generators or scenarios in tests/golden/logs");
 
 /** Fails with the cases that the log lacks. */
 function recordLog(random: SimRandom): Result<GoldenLog, readonly string[]> {
-  // Below `OLDEST_LEVEL`, each entry replaces `cluster.state`, so no variable may hold it.
-  const cluster = new TestCluster({ nodes: 3, featureLevel: FLOWS_LEVEL });
+  const cluster = new TestCluster({ nodes: 3, featureLevel: OLDEST_LEVEL });
+  // The generators also choose times in the past.
+  cluster.wait(DAY);
   const coverage = new LogCoverage(featureLevel);
   const before = encodeState(cluster.state).toBase64();
   const entries: GoldenEntry[] = [];

@@ -149,6 +149,20 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     ...fields("scheduled-run", ["followsUntil", "passedNeeds"]),
     ...fields("failing-receiver", ["wasNamed"]),
   ],
+  15: [
+    "job interrupted",
+    ...fields("set-job-defaults", ["timezone"]),
+    ...fields("collect-jobs", ["tombstonesMax"]),
+    ...fields("put-schedule", ["origin", "revision"]),
+    ...fields("fire-schedule", ["missCause"]),
+    ...fields("advance-backfill", ["unmetNeed"]),
+    ...fields("node", ["hasDefaultDeadline"]),
+    ...fields("dead-letter", ["isAcknowledged"]),
+    ...fields("schedule", ["origin", "pausedOnClocks"]),
+    ...fields("schedule-health", ["named", "watchedSinceOnClocks", "isFailureMailed"]),
+    ...fields("scheduled-run", ["isDeferred", "metNeeds"]),
+    ...fields("backfill", ["obeysNeeds"]),
+  ],
 };
 
 /** The level from which a case is no longer written. The logs of earlier levels have it. */
@@ -168,6 +182,11 @@ const RETIRED_FROM: Readonly<Record<number, readonly string[]>> = {
   ],
   13: ["missed", "refused", "leftovers"].map((kind) => `adopted incident ${kind}`),
   14: fields("schedule-health", ["starved"]),
+  15: [
+    // It has an effect only in the frozen machine, which `raise.test.ts` runs.
+    "command force-feature-level",
+    ...remarks(["changed-step", "multi-line-cursor", "blank-cursor"]),
+  ],
 };
 
 /** What a golden log has exercised. A command counts only if it had an effect at the log's level. */

@@ -1,6 +1,7 @@
 import {
   CARRY_LEVEL,
   LINEAGE_LEVEL,
+  ORIGIN_LEVEL,
   OUTCOMES_LEVEL,
   OVERDUE_LEVEL,
   SUCCESS_LEVEL,
@@ -19,6 +20,7 @@ import { LEVEL_10_GENERATORS } from "./random-level-10-commands.ts";
 import { LEVEL_11_GENERATORS } from "./random-level-11-commands.ts";
 import { LEVEL_12_GENERATORS } from "./random-level-12-commands.ts";
 import { LEVEL_14_GENERATORS } from "./random-level-14-commands.ts";
+import { LEVEL_15_GENERATORS } from "./random-level-15-commands.ts";
 import { PIPELINE_GENERATORS } from "./random-pipeline-commands.ts";
 import { STORE_GENERATORS } from "./random-store-commands.ts";
 import { TEAM_GENERATORS } from "./random-team-commands.ts";
@@ -35,6 +37,7 @@ const generators = [
   { level: SUCCESS_LEVEL, rows: [LEVEL_11_GENERATORS] },
   { level: OUTCOMES_LEVEL, rows: [LEVEL_12_GENERATORS] },
   { level: OVERDUE_LEVEL, rows: [LEVEL_14_GENERATORS] },
+  { level: ORIGIN_LEVEL, rows: [LEVEL_15_GENERATORS] },
 ].map(({ level, rows }) => ({ level, weighted: rows.flat().flatMap(repeatByWeight) }));
 
 export function randomCommand(random: SimRandom, cluster: TestCluster): CommandBody {

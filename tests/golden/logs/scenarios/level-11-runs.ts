@@ -122,7 +122,9 @@ const interruptRuns: Scenario = (log) => {
 };
 
 const hang: Scenario = (log) => {
-  const schedule = new RecordedSchedule(log, "hung", { jobs: [step("dump", HERE)] });
+  const schedule = new RecordedSchedule(log, "hung", {
+    jobs: [step("dump", { ...HERE, artifacts: [] })],
+  });
   schedule.fire();
   runAttempt(log, schedule.readyJob, RUNNING);
   for (const isStuck of [false, true]) {

@@ -97,7 +97,7 @@ const rerunAsOtherWork: Scenario = (log) => {
   rerunWith({ timeoutMillis: HOUR, ...RETRY });
   assert(!schedule.lastRun?.heldBy, "a rerun with other limits is the same work");
   rerunWith({ command: ["false"] });
-  assert(schedule.lastRun?.hadAdvanced === true, "a held rerun does not take a success back");
+  assert(!schedule.lastRun?.heldBy, "only the API compares the work of a rerun");
 };
 
 const rerunBeforeHandlers: Scenario = (log) => {

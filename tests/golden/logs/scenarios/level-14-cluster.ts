@@ -3,10 +3,9 @@ import type { UnixMillis } from "../../../../engine/model/ids.ts";
 import { INSTANCE_LABEL } from "../../../../engine/model/node/instance.ts";
 import { FORMER_ADMIN } from "../../../../engine/state/access/former-admin.ts";
 import { nodeInfo } from "../../../../engine/state/testing/test-cluster.ts";
-import { NOTIFY, RecordedSchedule, step } from "./recorded-schedule.ts";
-import { DAY, type Recorder, type Rise, resetNodes, type Scenario } from "./scenario.ts";
+import { DAY, type Recorder, resetNodes, type Scenario } from "./scenario.ts";
 
-function addAdminToken({ cluster, send }: Recorder, user: string, days: number) {
+export function addAdminToken({ cluster, send }: Recorder, user: string, days: number) {
   const expiresAt = (cluster.now + days * DAY) as UnixMillis;
   const token = { credentialId: `token/${user}-${days}`, expiresAt };
   send({ kind: "add-credential", ...token, user, role: "admin", note: "" });
@@ -35,18 +34,3 @@ const rejectCopy: Scenario = (log) => {
 };
 
 export const LEVEL_14_CLUSTER: readonly Scenario[] = [revokeAdministrator, rejectCopy];
-
-/** Earlier revocations count after the rise, but earlier dropped times do not. */
-export const riseToLevel14: Rise = (log) => {
-  resetNodes(log);
-  log.send({ kind: "revoke-credential", ...addAdminToken(log, "hal", 3_000) });
-  const schedule = new RecordedSchedule(log, "was-skipped", { jobs: [step("build", NOTIFY)] });
-  schedule.fire();
-  schedule.fire();
-  schedule.finish();
-  return () => {
-    assert(isFormerAdmin(log, "hal"), "the rise applies an earlier revocation");
-    assert(!schedule.hasAlert("stuck"), "a time that was dropped before the rise raises no alert");
-    schedule.run();
-  };
-};

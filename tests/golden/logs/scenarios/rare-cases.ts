@@ -2,6 +2,7 @@ import { LIMITS } from "../../../../engine/model/limits.ts";
 import { node } from "../../../../engine/state/testing/test-cluster.ts";
 import { rerunFlowTwice } from "../random-level-8-commands.ts";
 import { shareMachine } from "./level-11-nodes.ts";
+import { addAdminToken } from "./level-14-cluster.ts";
 import { after, CARRY, FAILED, PAIR, RETRY, RecordedSchedule, step } from "./recorded-schedule.ts";
 import {
   assign,
@@ -90,6 +91,7 @@ export const leaveRecords: Scenario = (log) => {
   assign(log, submit(log, { reserve: ["dongle=1"] }));
   submit(log, { array: { ...PAIR.array, itemsHash: "b".repeat(64) } });
   send({ kind: "set-quota", user: "kit", running: 2, jobs: 0, share: 0 });
+  send({ kind: "revoke-credential", ...addAdminToken(log, "hal", 3_000), trustedSince: 1 });
   const receiver = { receiver: "kept", owner: `user/${OWNER}`, host: "chat.example" };
   send({
     kind: "record-delivery",
