@@ -77,7 +77,10 @@ const queueDeliveries: Scenario = (log) => {
 const mailAccount: Scenario = (log) => {
   const account = { name: OWNER, uid: 1000, gid: 1000, home: "/srv", needsAdmin: false };
   const accounts = [{ ...account, principal: `user/${OWNER}` }];
-  const labels = { ...hereLabels({ ...NO_PERMISSIONS, accounts, machine: "a" }), [SENDMAIL_LABEL]: "" };
+  const labels = {
+    ...hereLabels({ ...NO_PERMISSIONS, accounts, machine: "a" }),
+    [SENDMAIL_LABEL]: "",
+  };
   log.send({ kind: "register-node", node: nodeInfo(1, { featureLevel: 15, labels }) });
   const tidy = step("tidy", { ...HERE, machine: "", artifacts: [] });
   const schedule = new RecordedSchedule(log, "unwatched", { jobs: [tidy] });
