@@ -182,3 +182,13 @@ test("an unused input leaves the disk", async () => {
 
   while (cacheFiles().length > 0) await Bun.sleep(50);
 });
+
+test("is not empty until a forgotten input has left the disk", async () => {
+  await unpack(await upload());
+
+  const cleared = cache.clear();
+
+  expect(cache.isEmpty).toBe(false);
+  await cleared;
+  expect(cache.isEmpty).toBe(true);
+});

@@ -50,6 +50,7 @@ export class InputCache {
   readonly #requested = new Map<string, number>();
   #bytes = 0;
   #members = 0;
+  #closingCount = 0;
 
   constructor(directory: string, hasFreeSpace: () => boolean) {
     this.#directory = directory;
@@ -61,8 +62,9 @@ export class InputCache {
     return this.#bytes;
   }
 
+  /** False while an input is being freed, so that no task is stopped for that space. */
   get isEmpty(): boolean {
-    return this.#entries.size === 0;
+    return this.#entries.size === 0 && this.#closingCount === 0;
   }
 
   /**
@@ -159,7 +161,9 @@ export class InputCache {
 
   /** Idempotent. */
   async #free(entry: Entry): Promise<void> {
+    this.#closingCount += 1;
     await (await entry.filled)?.close();
+    this.#closingCount -= 1;
     this.#count(entry, -entry.bytes, -entry.members);
   }
 
