@@ -21,8 +21,9 @@ import { type PackReader, writePack } from "./formats/pack.ts";
 
 /** The list of an array's results, next to the directories of its elements. */
 const LIST_FILE = "results.json";
-/** The list is built in memory. */
 const LIST_BYTES_MAX = 64 * 1024 * 1024;
+/** A longer list is read twice instead: once for its size, and once to write it. */
+const HELD_BYTES_MAX = 1024 * 1024;
 
 /** The task host cannot read bundles, so blobs get files of their own, this many at a time. */
 const UNBUNDLED_AT_ONCE = 64;
@@ -42,6 +43,9 @@ type Assembly = {
 /** The result of each input. One too large for a variable is null, which saves memory. */
 type Values = Map<Input, string | null>;
 
+/** The text is null for a list that is too long to hold. */
+type Value = { readonly text: string | null; readonly sizeBytes: number };
+
 type Found = Buffer | "missing" | "too-large";
 
 /** Reads the results out of the fetched blobs, and lists what the task host must unpack. */
@@ -60,9 +64,9 @@ export async function assembleInputs(assembly: Assembly, manifest: Manifest): Pr
     const { directory, isOptional } = input;
     const value = await resultValue(assembly, input).catch(nullIfOptional(input));
     if (value === null) continue;
-    values.set(input, Buffer.byteLength(value) > RESULT_VARIABLE_BYTES_MAX ? null : value);
+    values.set(input, value.sizeBytes > RESULT_VARIABLE_BYTES_MAX ? null : value.text);
     if (!input.isList || !isUnpacked(input)) continue;
-    const list = await bytes.write(packFiles("", [fileOf(LIST_FILE, value)]), "pack");
+    const list = await bytes.write(packFiles("", listFile(assembly, input, value)), "pack");
     created.push(list);
     parts.push({ directory, files: list.id, isOptional });
   }
@@ -119,21 +123,37 @@ function variablesOf(spec: JobSpec, values: Values): JobSpec["env"] {
 }
 
 /** A dependency's result as its variable has it, or the JSON list of an array's results. */
-async function resultValue(assembly: Assembly, input: Input): Promise<string | null> {
-  const { directory, parts, isList } = input;
-  const results: (string | null)[] = [];
+async function resultValue(assembly: Assembly, input: Input): Promise<Value | null> {
+  if (input.isList) return listValue(assembly, input);
+  const [part] = input.parts;
+  const json = part === undefined ? null : await partResult(assembly, input, part);
+  if (json === null) return null;
+  const text = input.stdout?.isText ? String(JSON.parse(json)) : json;
+  return { text, sizeBytes: Buffer.byteLength(text) };
+}
+
+async function listValue(assembly: Assembly, input: Input): Promise<Value> {
+  let [text, sizeBytes] = ["", 0];
+  for await (const chunk of listChunks(assembly, input)) {
+    sizeBytes += Buffer.byteLength(chunk);
+    text = sizeBytes > HELD_BYTES_MAX ? "" : text + chunk;
+  }
+  return { text: sizeBytes > HELD_BYTES_MAX ? null : text, sizeBytes };
+}
+
+async function* listChunks(assembly: Assembly, input: Input): AsyncGenerator<string> {
+  const { directory, parts } = input;
   let listBytes = 0;
-  for (const part of parts) {
+  yield "[";
+  for (const [at, part] of parts.entries()) {
     const result = await partResult(assembly, input, part).catch(nullIfOptional(input));
-    results.push(result);
     listBytes += result?.length ?? 0;
     if (listBytes > LIST_BYTES_MAX) {
       throw new PermanentError(`the results of ${directory} exceed 64 MiB: use artifacts instead`);
     }
+    yield `${at === 0 ? "" : ","}${result ?? "null"}`;
   }
-  if (isList) return `[${results.map((one) => one ?? "null").join(",")}]`;
-  const [json = null] = results;
-  return json !== null && input.stdout?.isText ? String(JSON.parse(json)) : json;
+  yield "]";
 }
 
 async function partResult(
@@ -215,7 +235,11 @@ function rejectIfUsed(spec: JobSpec, input: Input): void {
   );
 }
 
-function fileOf(path: string, text: string) {
-  const data = Buffer.from(text);
-  return { path, sizeBytes: data.length, executable: false, offset: 0, data };
+async function* listFile(assembly: Assembly, input: Input, { text, sizeBytes }: Value) {
+  let offset = 0;
+  for await (const chunk of text === null ? listChunks(assembly, input) : [text]) {
+    const data = Buffer.from(chunk);
+    yield { path: LIST_FILE, sizeBytes, executable: false, offset, data };
+    offset += data.length;
+  }
 }
