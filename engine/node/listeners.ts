@@ -12,6 +12,7 @@ import { OwnCertificate } from "../security/certificates/own-certificate.ts";
 import { Vault } from "../security/secrets/vault.ts";
 import { Access } from "../security/tokens/access.ts";
 import { Issuer } from "../security/tokens/issuer.ts";
+import { memoryBytes } from "./machine-memory.ts";
 import { listeningEndpoint, ownerEndpoints } from "./node-addresses.ts";
 
 type ListenersOptions = {
@@ -77,6 +78,7 @@ export class Listeners {
       clusterId,
       nodeId,
       platform,
+      memoryBytes: memoryBytes(),
       proxyUrl: config.proxyUrl === null ? null : new URL(`${config.proxyUrl}/`),
       loadAssets,
       metrics,

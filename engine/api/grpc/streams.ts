@@ -1,7 +1,7 @@
 import type { ServerDuplexStream, ServerWritableStream } from "@grpc/grpc-js";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WatchRequest } from "../../../proto/gen/nl/v1/watch.ts";
-import { firstOf, whenEmitted } from "../../lib/first-of.ts";
+import { firstOf, whenAborted, whenEmitted } from "../../lib/first-of.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { ServedRpc } from "../../model/wire/rpc.ts";
@@ -34,7 +34,9 @@ export const handleStream =
       return;
     }
     const { caller, request } = opened.value;
-    send(call, items(caller, request), rpc.responseSerialize).catch((bug) =>
+    const cut = new AbortController();
+    const responses = items({ ...caller, cutOff: (why) => cut.abort(why) }, request);
+    send(call, responses, { serialize: rpc.responseSerialize, cut: cut.signal }).catch((bug) =>
       failOnBug(options, call, bug),
     );
   };
@@ -42,14 +44,15 @@ export const handleStream =
 async function send<Res>(
   call: Outgoing,
   items: AsyncIterable<Result<Res, NlError>>,
-  serialize: (item: Res) => Uint8Array,
+  { serialize, cut }: { readonly serialize: (item: Res) => Uint8Array; readonly cut: AbortSignal },
 ): Promise<void> {
   for await (const item of items) {
     if (call.cancelled) return;
     if (!item.ok) return fail(call, item.error);
     const hasCapacity = call.write(serialize(item.value));
     if (hasCapacity || call.cancelled) continue;
-    await firstOf(whenEmitted(call, "drain"), whenEmitted(call, "cancelled"));
+    await firstOf(whenEmitted(call, "drain"), whenEmitted(call, "cancelled"), whenAborted(cut));
+    if (cut.aborted) return fail(call, cut.reason as NlError);
   }
   call.end();
 }

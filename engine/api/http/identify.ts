@@ -2,10 +2,10 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { parseTraceParent, TRACE_HEADER } from "../../model/jobs/trace-ids.ts";
 import type { VerifiedToken } from "../../security/tokens/tokens.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { Reader } from "../pipeline/caller.ts";
 import type { WebDeps } from "./web-deps.ts";
 
-export type WebCaller = Caller & { readonly signal: AbortSignal };
+export type WebCaller = Reader;
 
 /** Longer than any unary call. */
 export const DEADLINE_MILLIS = 35_000;

@@ -61,7 +61,9 @@ function tryServe(port: number, loadApp: () => Promise<WebApp>) {
         try {
           const app = await loadApp();
           const lastsLong = () => server.timeout(request, 0);
-          return await app(request, { onLoopback: true, identified: () => {}, lastsLong });
+          // Bun offers no other way to close one connection.
+          const cutOff = () => server.timeout(request, 1);
+          return await app(request, { onLoopback: true, identified: () => {}, lastsLong, cutOff });
         } finally {
           leave();
         }

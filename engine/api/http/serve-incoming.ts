@@ -15,7 +15,9 @@ export async function serveIncoming(
   outgoing.once("close", () => disconnected.abort());
   const request = requestOf(incoming, disconnected.signal);
   const app = await loadApp();
-  const response = request === null ? problemResponse(INVALID_URL) : await app(request, arrival);
+  const cutOff = (): void => void outgoing.destroy();
+  const response =
+    request === null ? problemResponse(INVALID_URL) : await app(request, { ...arrival, cutOff });
   // `Headers` combines repeated fields, except Set-Cookie, of which it yields each.
   for (const [name, value] of response.headers) outgoing.appendHeader(name, value);
   outgoing.writeHead(response.status);

@@ -5,6 +5,7 @@ import { type ErrorCode, nlError } from "../../model/error-code.ts";
 import { serveCompat } from "../compat/rest.ts";
 import { internalError } from "../grpc/status.ts";
 import { ROUTES } from "../operations/registry.ts";
+import { BodyGate, TOO_MANY_BODIES } from "../pipeline/body-gate.ts";
 import { nodeCaller } from "../pipeline/caller.ts";
 import { noLeader } from "../pipeline/errors.ts";
 import { answerHead } from "./answer-head.ts";
@@ -26,6 +27,8 @@ export type Arrival = {
   /** Call once the caller has been authenticated. */
   readonly identified: () => void;
   readonly lastsLong: () => void;
+  /** Closes the connection, also if its client does not read. */
+  readonly cutOff?: () => void;
 };
 
 export type WebApp = (request: Request, arrival: Arrival) => Promise<Response>;
@@ -34,6 +37,9 @@ const DENIALS: ReadonlyMap<number, ErrorCode> = new Map([
   [401, "unauthenticated"],
   [403, "forbidden"],
 ]);
+
+/** Most bodies without a length are small ones, from clients that never send it. */
+const UNKNOWN_BODY_BYTES = 256 * 1024;
 
 /** Pages, REST and events of a node: the same on each of its listeners. */
 export function createWebApp(deps: WebDeps): WebApp {
@@ -56,9 +62,10 @@ export function createWebApp(deps: WebDeps): WebApp {
   app.get("/login/sso", ({ req }) => beginSignOn(deps, req.raw));
   app.get(CALLBACK_PATH, ({ req }) => finishSignOn(deps, req.raw));
   servePages(app, deps.loadAssets);
+  const bodies = new BodyGate(deps.memoryBytes);
   for (const route of ROUTES) {
     const path = route.path.replace("{id}", ":id").replace("{path}", ":path{[^]+}");
-    app.on(route.verb.toUpperCase(), path, (context) => answer(deps, route, context));
+    app.on(route.verb.toUpperCase(), path, (context) => answer(deps, { route, bodies }, context));
   }
   if (deps.compat !== null) serveCompat(app, deps, deps.compat);
   app.notFound(({ req }) => nothingFor(req.method, req.path));
@@ -128,7 +135,7 @@ async function metrics(deps: WebDeps, request: Request, env: Arrival): Promise<R
 
 async function answer(
   deps: WebDeps,
-  route: Route,
+  { route, bodies }: { readonly route: Route; readonly bodies: BodyGate },
   { req, env }: Context<{ Bindings: Arrival }>,
 ): Promise<Response> {
   const { id = "", path = "" } = req.param() as Readonly<Record<string, string>>;
@@ -143,8 +150,17 @@ async function answer(
     const rejection = await deps.api.reject(caller.value, method);
     if (rejection !== null) return problemResponse(rejection);
   }
-  return route.handle({ ...call, caller: caller.value });
+  const leave = bodies.enter(bodyBytes(req.raw));
+  if (leave === null) return problemResponse(TOO_MANY_BODIES);
+  try {
+    return await route.handle({ ...call, caller: { ...caller.value, cutOff: env.cutOff } });
+  } finally {
+    leave();
+  }
 }
+
+const bodyBytes = ({ headers }: Request): number =>
+  headers.has("transfer-encoding") ? UNKNOWN_BODY_BYTES : Number(headers.get("content-length"));
 
 const thisNode = ({ nodeId, platform }: WebDeps, { signal }: Request): WebCaller =>
   nodeCaller(nodeId, platform.clock.monotonicMillis() + DEADLINE_MILLIS, signal);

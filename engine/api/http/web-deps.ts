@@ -13,6 +13,8 @@ export type WebDeps = {
   readonly clusterId: string;
   readonly nodeId: NodeId;
   readonly platform: Platform;
+  /** Of this node's machine or cgroup. */
+  readonly memoryBytes: number;
   /** The public address of a reverse proxy in front of this node, or null. */
   readonly proxyUrl: URL | null;
   /** Loads the dashboard's static assets. */

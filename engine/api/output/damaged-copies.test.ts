@@ -45,7 +45,9 @@ test.each([
       data: { ...noData(), nodeId: node(3), link },
     } as unknown as ApiContext;
 
-    const read = fromStore(context, blob, (pack) => unpackFiles(pack, { path: "", list: false }));
+    const read = fromStore(context, blob, {
+      read: (pack) => unpackFiles(pack, { path: "", list: false }),
+    });
 
     expect(await Array.fromAsync(read)).toMatchObject([
       err({ code: "unreachable", retryAfterMillis }),

@@ -8,8 +8,10 @@ import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { predatesRestore } from "../../state/cluster/restored-index.ts";
 import type { Attempt, NodeRecord } from "../../state/cluster-state.ts";
 import { membersAfter } from "../cluster/members-after.ts";
+import type { Reader } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { barrier } from "../pipeline/read.ts";
+import { downloadTurn } from "./download-turn.ts";
 
 /**
  * Consecutive tries at a node that is slow. It outlasts the time after which the cluster declares a
@@ -17,10 +19,13 @@ import { barrier } from "../pipeline/read.ts";
  */
 const SLOW_TRIES_MAX = 30;
 const SLOW_PAUSE_MILLIS = 250;
-/** The reader of larger data holds buffers of megabytes, and so waits for its turn. */
-const SMALL_BYTES_MAX = 64 * 1024;
 
 export type Results<T> = Iterable<Result<T, NlError>> | AsyncIterable<Result<T, NlError>>;
+
+type StoreRead<T> = {
+  readonly read: (pack: PackReader) => AsyncIterable<T>;
+  readonly cutOff?: Reader["cutOff"];
+};
 
 /** Null = this node. */
 type Source = { readonly nodeId: string; readonly address: string } | null;
@@ -33,7 +38,7 @@ export const isHeld = ({ replica }: ApiContext, blob: BlobRecord | undefined): b
 export async function* fromStore<T>(
   context: ApiContext,
   blob: BlobRecord,
-  read: (pack: PackReader) => AsyncIterable<T>,
+  { read, cutOff }: StoreRead<T>,
 ): AsyncGenerator<Result<T, NlError>> {
   const { replica } = context;
   let isSlow = false;
@@ -46,10 +51,14 @@ export async function* fromStore<T>(
     isSlow = left.length > 0 && !mayRetry(context, round);
     return isSlow ? [] : left;
   };
-  const endTurn = await turnFor(context, blob);
+  const turn = await downloadTurn(context, blob.sizeBytes, cutOff);
   try {
     const pack = openPack(context.data, locationOf(replica.view, blob), nextSources);
-    for await (const item of read(pack)) yield ok(item);
+    for await (const item of read(pack)) {
+      turn.unreadMillis = 0;
+      yield ok(item);
+      turn.unreadMillis = null;
+    }
   } catch (error) {
     if (error instanceof InvariantError) throw error;
     const what = `the ${blob.content === "files" ? "artifacts" : "output"} of attempt ${blob.attemptId}`;
@@ -57,12 +66,9 @@ export async function* fromStore<T>(
     const retryAfterMillis = error instanceof DamagedPackError && !isSlow ? 0 : 1_000;
     yield failWith(isSlow ? "overloaded" : "unreachable", sentence, COPY_HINT, retryAfterMillis);
   } finally {
-    endTurn();
+    turn.end();
   }
 }
-
-const turnFor = async ({ readers }: ApiContext, blob: BlobRecord): Promise<() => void> =>
-  blob.sizeBytes > SMALL_BYTES_MAX ? readers.download.take() : () => {};
 
 const mayRetry = ({ stopping }: ApiContext, tries: number): boolean =>
   tries < SLOW_TRIES_MAX && !stopping.aborted;

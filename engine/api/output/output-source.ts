@@ -20,7 +20,7 @@ import { fromStore, fromTaskHost, isHeld } from "./output-holders.ts";
 const CHUNK_BYTES_MAX = 256 * 1024;
 export const STREAMS = { none: 0, stdout: 1, stderr: 2 } as const;
 
-type AttemptRead = OutputRead & { readonly attempt: Attempt };
+type AttemptRead = OutputRead & Pick<Reader, "cutOff"> & { readonly attempt: Attempt };
 
 /** The output of one attempt, from whichever node has it. */
 export async function* attemptOutput(
@@ -66,7 +66,7 @@ function storedOutput(context: ApiContext, read: AttemptRead): Results<ChunkMess
   if (blob !== undefined)
     return unpacked(
       context,
-      fromStore(context, blob, (pack) => unpackOutput(pack, read)),
+      fromStore(context, blob, { read: (pack) => unpackOutput(pack, read), cutOff: read.cutOff }),
       attempt,
     );
   const isEmpty = attempt.state === "exited" && totalBytes === 0;

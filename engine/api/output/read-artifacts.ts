@@ -79,7 +79,8 @@ async function chunksFor(
   }: { readonly request: ReadArtifactsRequest; readonly job: Job; readonly attempt: Attempt },
 ): Promise<Results<ArtifactChunk>> {
   const { list, resumeAt } = request;
-  const wanted = { path: storedPath(request.path), list, resumeAt, signal: caller.signal };
+  const { signal, cutOff } = caller;
+  const wanted = { path: storedPath(request.path), list, resumeAt, signal, cutOff };
   const finder = await finderFor(
     context,
     hiddenSecrets({ view: context.replica.view, caller }, job, attempt),
@@ -121,10 +122,14 @@ function otherHolder(
 export async function* artifactsOf(
   context: ApiContext,
   attempt: Attempt,
-  { signal, ...wanted }: Omit<ArtifactRequest, "attemptId"> & { readonly signal: AbortSignal },
+  {
+    signal,
+    cutOff,
+    ...wanted
+  }: Omit<ArtifactRequest, "attemptId"> & Pick<Reader, "signal" | "cutOff">,
 ): AsyncGenerator<Result<ArtifactChunk, NlError>> {
   if (!hasCollectedFiles(context.replica.view, attempt)) return;
-  const stored = storedArtifacts(context, attempt, wanted);
+  const stored = storedArtifacts(context, attempt, { ...wanted, cutOff });
   if (stored !== null) return yield* stored;
   // Undefined until the first chunk, which a caller that resumes must get even if it is empty.
   let reached: ArtifactRequest["resumeAt"];
@@ -144,7 +149,10 @@ export async function* artifactsOf(
   for await (const chunk of chunks) {
     // The files may have reached the store meanwhile.
     if (!chunk.ok)
-      return yield* chunksFrom(reached, storedArtifacts(context, attempt, rest()) ?? [chunk]);
+      return yield* chunksFrom(
+        reached,
+        storedArtifacts(context, attempt, { ...rest(), cutOff }) ?? [chunk],
+      );
     reached = positionAfter(chunk.value);
     yield chunk;
   }
@@ -154,14 +162,14 @@ export async function* artifactsOf(
 function storedArtifacts(
   context: ApiContext,
   attempt: Attempt,
-  wanted: Omit<ArtifactRequest, "attemptId">,
+  { cutOff, ...wanted }: Omit<ArtifactRequest, "attemptId"> & Pick<Reader, "cutOff">,
 ): Results<ArtifactChunk> | null {
   const { view } = context.replica;
   const blob = view.blobs.of(attempt.id, "files");
   if (blob === undefined) return null;
   if (blob.sizeBytes === 0) return [];
   if (!isHeld(context, blob)) return [err(noCopy(view, attempt))];
-  return fromStore(context, blob, (pack) => unpackFiles(pack, wanted));
+  return fromStore(context, blob, { read: (pack) => unpackFiles(pack, wanted), cutOff });
 }
 
 /** `Worker.ReadLocalArtifacts`: serves artifacts stored on this machine to another node. */

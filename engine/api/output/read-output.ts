@@ -187,7 +187,8 @@ function readFrom(reading: Reading, attempt: Attempt, cursor: Cursor) {
   cursor.attempt = attempt.number;
   const { offset, tailBytes } = cursor;
   const { follow, holds } = reading.request;
-  return { attempt, offset, tailBytes, follow, holds, signal: reading.signal };
+  const { signal, caller } = reading;
+  return { attempt, offset, tailBytes, follow, holds, signal, cutOff: caller.cutOff };
 }
 
 function advance(cursor: Cursor, chunk: ChunkMessage): void {

@@ -170,7 +170,11 @@ function ignoresRemoval(view: ClusterView, node: NodeRecord, now: number): boole
 }
 
 /** A caller whose stream ends when `signal` aborts. */
-export type Reader = Caller & { readonly signal: AbortSignal };
+export type Reader = Caller & {
+  readonly signal: AbortSignal;
+  /** Ends the response with an error, even if the client does not read. */
+  readonly cutOff?: ((why: NlError) => void) | undefined;
+};
 
 /** This node as the caller of its own API. */
 export const nodeCaller = <Signal extends AbortSignal | null>(

@@ -16,6 +16,8 @@ export class Turns {
   readonly #capacity: number;
   readonly #served = new Set<object>();
   readonly #waiting = new Map<object, () => void>();
+  /** The holders that were asked to end their turn. */
+  readonly #leaving = new Set<object>();
 
   constructor(capacity: number) {
     this.#capacity = capacity;
@@ -32,6 +34,7 @@ export class Turns {
   /** Ends the turn of the holder, or its wait. */
   release(holder: object): void {
     this.#waiting.delete(holder);
+    this.#leaving.delete(holder);
     if (!this.#served.delete(holder)) return;
     const [next] = this.#waiting;
     if (next === undefined) return;
@@ -41,7 +44,14 @@ export class Turns {
     onTurn();
   }
 
-  /** Waits for a turn. Returns the function that ends it. */
+  /** True once, if the holder should end its turn: some waiter is not about to get another. */
+  shouldLeave(holder: object): boolean {
+    if (this.#leaving.has(holder) || this.#waiting.size <= this.#leaving.size) return false;
+    this.#leaving.add(holder);
+    return true;
+  }
+
+  /** Waits for a turn. Returns the function that ends it, which is also its holder. */
   take(): Promise<() => void> {
     return new Promise((resolve) => {
       const end = (): void => this.release(end);
