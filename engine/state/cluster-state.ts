@@ -282,7 +282,7 @@ export interface ClusterView {
   readonly counts: JobCounts;
   /** The subset of `counts` that are array elements. */
   readonly elementCounts: JobCounts;
-  readonly tally: { readonly skipped: SkippedCounts };
+  readonly tally: { readonly skipped: SkippedCounts; readonly futureElements: number };
   /** Grows whenever a record changes. Local to this process. */
   readonly changeCount: number;
   /** The reruns added since the last deletion, which starts a new list. For caches; not replicated. */

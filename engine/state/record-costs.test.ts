@@ -4,6 +4,7 @@ import { runsTier } from "../../tests/support/tier.ts";
 import { assert } from "../lib/assert.ts";
 import { noChanges } from "../model/blobs/blob-sync.ts";
 import type { JobSpec } from "../model/job-spec.ts";
+import { bindFlow } from "./flows/bind-flow.ts";
 import { encodeSpec } from "./jobs/spec-codec.ts";
 import { decodeState } from "./snapshot/state-loader.ts";
 import { encodeState } from "./snapshot/state-walk.ts";
@@ -59,6 +60,18 @@ const LOADS: Record<string, Load> = {
     add(cluster, first) {
       submit(cluster, first);
       runAll(cluster);
+    },
+  },
+  "deleted flows": {
+    batches: 500,
+    add(cluster, first) {
+      const [flowNumber = 0, ...numbers] = numbersFrom(first);
+      const jobs = numbers.map((n) => ({ name: `step-${n}`, jobId: job(n), spec: specWith() }));
+      const flow = bindFlow({ flowId: job(flowNumber), name: "flow", jobs });
+      assert(flow.ok, "the flow is valid");
+      cluster.change({ kind: "submit-flow", flow: flow.value, mayUseAll: false });
+      runAll(cluster);
+      cluster.change({ kind: "collect-jobs", jobIds: numbers.map(job), rule: "request" });
     },
   },
   "runs of a schedule": {

@@ -1,40 +1,24 @@
-import { heapSize } from "bun:jsc";
 import { expect, test } from "bun:test";
 import { confirmBudget } from "../../engine/api/cluster/confirm-budget.ts";
 import { rejectWorker } from "../../engine/api/pipeline/memory-admission.ts";
-import { propose } from "../../engine/api/pipeline/propose.ts";
 import { assert } from "../../engine/lib/assert.ts";
-import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../engine/model/feature-level.ts";
-import { NOBODY, type UnixMillis } from "../../engine/model/ids.ts";
+import { OLDEST_LEVEL } from "../../engine/model/feature-level.ts";
+import { NOBODY } from "../../engine/model/ids.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { overrideLimits } from "../../engine/model/limits.ts";
-import { bunRandom } from "../../engine/node/bun-platform.ts";
-import { SCHEDULE, type ScheduleSpec } from "../../engine/schedules/state/schedule.ts";
-import type { Job } from "../../engine/state/cluster-state.ts";
+import { rejectOverBudget } from "../../engine/schedules/api/hooks/delivery-limits.ts";
+import { SCHEDULE } from "../../engine/schedules/state/schedule.ts";
 import type { CommandBody } from "../../engine/state/command.ts";
 import { bindFlow } from "../../engine/state/flows/bind-flow.ts";
+import { DELETED_FLOW } from "../../engine/state/flows/flow.ts";
 import { encodeSpec } from "../../engine/state/jobs/spec-codec.ts";
-import { specOf } from "../../engine/state/jobs/spec-of.ts";
-import { memoryBudget } from "../../engine/state/memory/memory-budget.ts";
-import {
-  job,
-  node,
-  nodeInfo,
-  reportOf,
-  specWith,
-} from "../../engine/state/testing/test-cluster.ts";
+import { job, nodeInfo, specWith } from "../../engine/state/testing/test-cluster.ts";
 import { putNightly } from "../../engine/state/testing/test-schedule.ts";
-import { runsTier } from "../support/tier.ts";
-import { ALICE, ApiCluster } from "./api-cluster.ts";
-import { Leader } from "./weeks/leader.ts";
+import { ALICE } from "./api-cluster.ts";
+import { MINUTE, runTenSchedules, SmallCluster, WAITS } from "./small-cluster.ts";
 
-const MINUTE = 60_000;
-const MIB = 1024 ** 2;
 /** Every server then has the smallest budget. */
 const TINY = { reservedMemoryBytes: 2 ** 40, smallestBudgetBytes: 400_000, runRecords: 10 };
-
-/** A job of this name never starts. */
-const WAITS = "waits";
 
 const NEW_WORKER = { role: "worker", storeId: "new" } as const;
 
@@ -45,86 +29,11 @@ const batch = (numbers: readonly number[], change: Partial<JobSpec> = {}): Comma
   jobs: numbers.map((number) => ({ jobId: job(number), spec: encodeSpec(specWith(change)) })),
 });
 
-/** One server of 512 MiB with the real API and duties. */
-class SmallCluster extends ApiCluster {
-  readonly leader = new Leader(this, bunRandom());
-  /** The jobs that `pass` leaves unfinished. */
-  isSlow: (one: Job) => boolean = () => false;
+test("ten schedules run every minute within the budget, and what one keeps stays", () => {
+  using _ = overrideLimits(TINY);
 
-  constructor(featureLevel = FEATURE_LEVEL) {
-    super(featureLevel);
-    const small = nodeInfo(1, { memoryBytes: 512 * MIB, featureLevel });
-    this.apply({ kind: "register-node", node: small });
-    this.onFacts = (facts) => this.leader.onFacts(facts);
-    this.pass(0);
-  }
-
-  get used(): number {
-    return this.state.storedBytes / (memoryBudget(this.state)?.bytes ?? 0);
-  }
-
-  addSchedule(name: string, change: Partial<ScheduleSpec>): void {
-    const nextAt = (this.now + MINUTE) as UnixMillis;
-    this.apply({ ...putNightly({ startsAt: this.now, ...change }), name, nextAt });
-  }
-
-  /** Lets the duties act, and then completes the jobs that may start. */
-  pass(millis: number): void {
-    this.wait(millis);
-    for (const _ of this.leader.turns());
-    const assignments = [...this.state.ready(this.now)]
-      .filter((one) => !this.isSlow(one) && specOf(one.spec).name !== WAITS)
-      .filter((one) => this.leader.memory?.mayStart(one))
-      .map(({ id }) => ({ jobId: id, number: 1, nodeId: node(1), cause: "first" }) as const);
-    if (assignments.length === 0) return;
-    this.apply({ kind: "assign-attempts", assignments });
-    const end = { end: "exited", exitCode: 0, startedAt: this.now, finishedAt: this.now } as const;
-    const reports = this.state.liveAttempts(node(1)).map((attempt) => reportOf(attempt, end));
-    this.apply({ kind: "report-attempts", reports });
-  }
-
-  /** The number of accepted jobs, or the error for the whole command. */
-  async submit(body: CommandBody): Promise<number | string> {
-    const applied = await propose(this.context, ALICE, body);
-    if (applied.ok) return applied.value.outcomes.filter(({ kind }) => kind === "ok").length;
-    assert(applied.error.kind === "rejected", "only the API rejects a command here");
-    return applied.error.error.message;
-  }
-}
-
-test(
-  "ten schedules run every minute within the budget, and what one keeps stays",
-  () => {
-    const isWeek = runsTier("release");
-    using _ = overrideLimits(isWeek ? {} : TINY);
-    const [minutes, keepRuns] = isWeek ? [7 * 24 * 60, 5_000] : [60, 30];
-    Bun.gc(true);
-    const heapBefore = heapSize();
-    const nl = new SmallCluster();
-    for (const i of range(0, 10)) nl.addSchedule(`s${i}`, i === 0 ? { keepRuns } : {});
-    let [mostUsed, runs] = [0, 0];
-
-    for (const _ of range(0, minutes)) {
-      nl.pass(MINUTE);
-      runs += Iterator.from(nl.state.newestFirst())
-        .take(10)
-        .filter((one) => one.submittedAt > nl.now - 1_000)
-        .toArray().length;
-      mostUsed = Math.max(mostUsed, nl.used);
-    }
-
-    const kept = [...nl.state.records(SCHEDULE).values()].map(
-      (schedule) => nl.state.scheduledJobs(schedule).byTime.size,
-    );
-    expect(runs).toBe(10 * minutes);
-    expect(mostUsed).toBeWithin(0.85, 1);
-    expect(kept[0]).toBeGreaterThanOrEqual(keepRuns);
-    expect(Math.min(...kept)).toBeGreaterThanOrEqual(3);
-    Bun.gc(true);
-    if (isWeek) expect(heapSize() - heapBefore).toBeLessThan(1.1 * 128 * MIB);
-  },
-  runsTier("release") ? 900_000 : undefined,
-);
+  runTenSchedules(new SmallCluster(), 60, 30);
+});
 
 test("a full cluster accepts the jobs that fit, repeated ones and the runs of schedules", async () => {
   using _ = overrideLimits(TINY);
@@ -155,20 +64,77 @@ test("concurrent submissions do not all see the same free space", async () => {
   expect(nl.used).toBeWithin(0.8, 1);
 });
 
-test("the elements of a fast array wait for the deletion of earlier ones", () => {
-  using _ = overrideLimits(TINY);
-  const nl = new SmallCluster();
-  const array = { count: 1_500, maxParallel: 10, items: [], only: [] };
-  nl.apply(batch([1], { array }));
-  let mostUsed = 0;
+const arrayOf = (number: number, count: number): CommandBody =>
+  batch([number], { array: { count, maxParallel: 10, items: [], only: [] } });
 
-  for (let turn = 0; turn < 20_000 && nl.state.jobs.get(job(1))?.state !== "completed"; turn++) {
-    nl.pass(100);
+/** Returns the largest use of the budget. */
+function runArray(nl: SmallCluster, number: number): number {
+  const isCompleted = (): boolean => nl.state.jobs.get(job(number))?.state === "completed";
+  let mostUsed = 0;
+  for (let turn = 0; turn < 20_000 && !isCompleted(); turn++) {
+    nl.pass(1_000);
     mostUsed = Math.max(mostUsed, nl.used);
   }
+  expect(isCompleted()).toBe(true);
+  return mostUsed;
+}
 
-  expect(nl.state.jobs.get(job(1))?.state).toBe("completed");
-  expect(mostUsed).toBeLessThan(1.1);
+test.each([
+  ["alone", 0],
+  ["in the memory of finished jobs", 220],
+])("a large array keeps every element while it runs, %s", async (_name, finishedCount) => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+  if (finishedCount > 0) await nl.submit(batch(range(100, finishedCount)));
+  nl.pass(0);
+  expect(await nl.submit(arrayOf(1, 200))).toBe(1);
+  nl.isSlow = ({ links }) => links?.array === job(1) && links.index === 199;
+
+  for (const i of range(0, 60)) {
+    await nl.submit(batch(range(1_000 + 20 * i, 20), { name: WAITS }));
+    nl.pass(MINUTE);
+  }
+
+  expect(nl.used).toBeWithin(0.9, 1.1);
+  expect(range(0, 200).filter((index) => !nl.state.element(job(1), index))).toEqual([]);
+  nl.isSlow = () => false;
+  runArray(nl, 1);
+});
+
+test("arrays are rejected if their elements do not fit together", async () => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+
+  expect(await nl.submit(arrayOf(1, 300))).toStartWith("arrays would have 300 further elements");
+  expect(await nl.submit(arrayOf(1, 150))).toBe(1);
+  expect(await nl.submit(arrayOf(1, 150))).toBe(1);
+  expect(await nl.submit(arrayOf(2, 150))).toContain("do not fit the memory budget");
+  nl.reload();
+  expect(nl.state.tally.futureElements).toBe(140);
+  runArray(nl, 1);
+
+  expect(await nl.submit(arrayOf(2, 150))).toBe(1);
+  nl.apply({ kind: "cancel-job", jobId: job(2) });
+  expect(nl.state.tally.futureElements).toBe(0);
+});
+
+test("an array does not count on the memory of waiting jobs or kept runs", async () => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+  nl.addSchedule("s", { keepRuns: 50 });
+  for (const _ of range(0, 50)) nl.pass(MINUTE);
+  await nl.submit(batch(range(100, 100), { name: WAITS }));
+
+  expect(await nl.submit(arrayOf(1, 130))).toContain("do not fit the memory budget");
+  expect(await nl.submit(arrayOf(1, 60))).toBe(1);
+});
+
+test("an array that was never admitted loses elements rather than endanger the server", () => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+  nl.apply(arrayOf(1, 1_500));
+
+  expect(runArray(nl, 1)).toBeLessThan(1.4);
 });
 
 /** Waiting jobs bring the cluster above the share at which it deletes. */
@@ -177,7 +143,7 @@ async function fillAndWait(nl: SmallCluster): Promise<void> {
   for (const _ of range(0, 6)) nl.pass(MINUTE);
 }
 
-test("a full queue deletes no element of a small array until the array has ended", async () => {
+test("a full queue deletes no element of an array until the array has ended", async () => {
   using _ = overrideLimits(TINY);
   const nl = new SmallCluster();
   nl.apply(batch([1, 2]));
@@ -244,7 +210,7 @@ test("a cluster that is above its budget at the upgrade deletes nothing until it
   nl.pass(0);
   for (const _ of range(0, 5)) nl.pass(MINUTE);
   expect(nl.state.jobs.size).toBe(500);
-  const hint = () => nl.context.memory.reject(nl.state, 1);
+  const hint = () => nl.context.memory.reject(nl.state, { bytes: 1, elements: 0 });
   expect(await nl.submit(batch([501]))).toContain("memory budget");
   expect(hint()).toMatchObject({ remedy: expect.stringMatching(/^run nl cluster confirm-budget/) });
   await confirmBudget(nl.context, ALICE, {});
@@ -253,6 +219,60 @@ test("a cluster that is above its budget at the upgrade deletes nothing until it
 
   expect(nl.used).toBeWithin(0.8, 0.9);
   expect(await nl.submit(batch([501]))).toBe(1);
+});
+
+test.each([
+  ["has grown", true, [false, true, true]],
+  ["awaits a confirmation", false, [false, true, false]],
+])("a cluster that %s rejects deliveries far above its budget", (_name, hasGrown, expected) => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+  nl.addSchedule("s", {});
+  const schedule = nl.state.records(SCHEDULE).get("s");
+  assert(schedule !== undefined, "the schedule exists");
+  const isRejected = (): boolean => rejectOverBudget(nl.state, schedule) !== null;
+  const answers: boolean[] = [];
+  nl.apply({ kind: "confirm-budget", bytes: (hasGrown ? 1 : 2) * TINY.smallestBudgetBytes });
+  nl.onFacts = () => {};
+
+  nl.apply(batch(range(1, 300), { name: WAITS }));
+  answers.push(isRejected());
+  nl.apply(batch(range(1_000, 100), { name: WAITS }));
+  nl.apply({
+    kind: "start-delivery",
+    name: "s",
+    revision: schedule.revision,
+    runId: job(5_000),
+    body: new Uint8Array(),
+    cause: "webhook",
+  });
+  answers.push(isRejected());
+  nl.apply({ kind: "cancel-job", jobId: job(5_000) });
+  answers.push(isRejected());
+
+  expect(answers).toEqual(expected);
+});
+
+test("the results of deleted flows do not fill the budget", () => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+
+  for (const first of range(1, 60).map((i) => 100 * i)) {
+    const jobs = range(first + 1, 20).map((n) => ({
+      name: `s${n}`,
+      jobId: job(n),
+      spec: specWith(),
+    }));
+    const flow = bindFlow({ flowId: job(first), name: "flow", jobs });
+    assert(flow.ok, "the flow is valid");
+    nl.apply({ kind: "submit-flow", flow: flow.value, mayUseAll: false });
+    nl.pass(2 * MINUTE);
+  }
+
+  expect(nl.used).toBeLessThan(1.05);
+  const deleted = nl.state.records(DELETED_FLOW);
+  expect(deleted.size).toBeWithin(3, 10);
+  expect(deleted.has(job(100))).toBe(false);
 });
 
 test("a worker can join a full cluster, unless the workers alone would fill it", async () => {

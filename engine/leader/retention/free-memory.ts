@@ -1,8 +1,10 @@
 import { MEMORY_BUDGET_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId } from "../../model/ids.ts";
+import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { CommandBody } from "../../state/command.ts";
-import type { JobSource } from "../../state/jobs/job-source.ts";
+import { DELETED_FLOW } from "../../state/flows/flow.ts";
+import { unkeptJobs, unusedTest } from "../../state/lineage/deletable-jobs.ts";
 import {
   BUDGET_SHARES,
   confirmedBytes,
@@ -15,7 +17,6 @@ import { jobCost, RECORD_COSTS } from "../../state/store/record-costs.ts";
 import type { Leadership } from "../leadership.ts";
 import { evictionOrder } from "./eviction-order.ts";
 import { JOBS_PER_ENTRY_MAX } from "./expiry-pass.ts";
-import { unusedTest } from "./unused-jobs.ts";
 import { wholeRun } from "./whole-run.ts";
 
 /** Most clusters stay below this share of their budget, and so never need the record. */
@@ -62,8 +63,8 @@ export class FreeMemory {
   }
 
   /**
-   * An array is admitted as one job, and can then finish elements faster than they become old enough
-   * to delete. Its elements wait only for a deletion that is certain to come.
+   * An array is admitted into the memory of finished jobs, which may still be too new to delete.
+   * Its elements wait only for a deletion that is certain to come.
    */
   mayStart({ links, scheduled }: Job): boolean {
     if (!this.#willFree || scheduled !== null || !links?.array) return true;
@@ -119,8 +120,11 @@ export class FreeMemory {
     );
     const endedBy = this.#hooks.endedBy();
     const jobIds = endedBy === 0 ? [] : this.#choose(budget, endedBy);
-    if (jobIds.length === 0 && view.expiredCount <= tombstonesMax) return null;
-    return { kind: "collect-jobs", jobIds, rule: "room", tombstonesMax };
+    const deletedFlowsMax = fittingDeletedFlows(view, budget);
+    const doRemainsFit =
+      view.expiredCount <= tombstonesMax && view.records(DELETED_FLOW).size <= deletedFlowsMax;
+    if (jobIds.length === 0 && doRemainsFit) return null;
+    return { kind: "collect-jobs", jobIds, rule: "room", tombstonesMax, deletedFlowsMax };
   }
 
   /** Spares what a schedule keeps, and what unfinished work uses. */
@@ -128,15 +132,7 @@ export class FreeMemory {
     const { replica, settings } = this.#leadership.options;
     const { view } = replica;
     const bytes = excessBytes(view, budget);
-    const input = { view, now: replica.time(), settings };
-    const deletable = (source: JobSource): Iterable<Job> => {
-      const isKept = view.upward.keptTest(input, source);
-      return view.finishedJobs.of(source).filter((job) => !isKept(job));
-    };
-    const groups = view.finishedJobs
-      .groups()
-      .filter(({ source }) => !view.upward.keepsEveryJob(input, source))
-      .map((group) => ({ ...group, items: () => deletable(group.source) }));
+    const groups = unkeptJobs({ view, now: replica.time(), settings });
     const isFree = unusedTest(view, budget, endedBy);
     const ids = new Set<JobId>();
     let freed = 0;
@@ -158,6 +154,17 @@ export class FreeMemory {
  */
 const mayRaise = (view: ClusterView, budget: MemoryBudget, confirmed = Infinity): boolean =>
   budget.bytes > confirmed && view.storedBytes > BUDGET_SHARES.outgrown * confirmed;
+
+/** How many of the newest fit into their share. If all do, those that are deleted next stay too. */
+function fittingDeletedFlows(view: ClusterView, budget: MemoryBudget): number {
+  let stepsLeft = (BUDGET_SHARES.deletedFlows * budget.bytes) / RECORD_COSTS.step;
+  const newestFirst = [...view.records(DELETED_FLOW).values()].reverse();
+  for (const [count, { jobs }] of newestFirst.entries()) {
+    stepsLeft -= jobs.length;
+    if (stepsLeft < 0) return count;
+  }
+  return LIMITS.deletedFlows;
+}
 
 const hasJobs = (body: CommandBody | null): boolean =>
   body?.kind === "collect-jobs" && body.jobIds.length > 0;

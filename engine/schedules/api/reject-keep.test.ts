@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { nodeInfo } from "../../state/testing/test-cluster.ts";
-import { putNightly, TestSchedule } from "../../state/testing/test-schedule.ts";
+import { putNightly, scheduledJob, TestSchedule } from "../../state/testing/test-schedule.ts";
 import { parseOptions } from "../documents/option-syntax.ts";
 import { rejectKeep } from "./reject-keep.ts";
 
@@ -46,6 +46,16 @@ test.each([
   const error = rejectKeep(state, { ...putNightly({ keepMillis: row.days * DAY }), name: "more" });
 
   expect(error?.message.includes("75% of the memory budget") ?? false).toBe(row.isRejected);
+});
+
+test.each([
+  { count: 5_000, isRejected: false },
+  { count: 20_000, isRejected: true },
+])("counts the last runs of a schedule without keep: %o", ({ count, isRejected }) => {
+  const { state } = withMemory(512, DAY);
+  const jobs = [scheduledJob({ array: { count, maxParallel: 0, items: [], only: [] } })];
+
+  expect(rejectKeep(state, { ...putNightly({ jobs }), name: "more" }) !== null).toBe(isRejected);
 });
 
 test("a schedule that already keeps too much can be edited, unless it would keep more", () => {

@@ -7,7 +7,7 @@ import { BUDGET_SHARES, memoryBudget } from "../../state/memory/memory-budget.ts
 import { jobCost, RECORD_COSTS, RUN_RECORD_BYTES } from "../../state/store/record-costs.ts";
 import { timesPerYear } from "../calendar/times-per-year.ts";
 import type { PutSchedule } from "../state/put-schedule.ts";
-import { hasKeep } from "../state/retention/last-runs.ts";
+import { LAST_RUNS } from "../state/retention/last-runs.ts";
 import { SCHEDULE, type ScheduleSpec } from "../state/schedule.ts";
 import { scheduledSpecs } from "../state/start-run.ts";
 
@@ -21,6 +21,7 @@ const NOTHING: Amount = { count: 0, bytes: 0 };
 const YEAR_MILLIS = 365 * 86_400_000;
 
 const runs = new WeakMap<ScheduleSpec["jobs"], Amount>();
+const amounts = new WeakMap<ScheduleSpec, Amount>();
 
 /** Rejects a schedule whose runs could not be kept. An edit that keeps no more than before always passes. */
 export const rejectKeep = (
@@ -63,15 +64,14 @@ function rejectMemory(
     "invalid_spec",
     `with ${name}, the histories and kept runs of all schedules would need ${formatBytes(bytes)}, ` +
       `but may use only ${100 * BUDGET_SHARES.schedules}% of the ${budgetText(budget)}`,
-    `lower keep, remove schedules, or give ${budget.nodeId} more memory (nl help limits)`,
+    `lower keep, shrink or remove schedules, or give ${budget.nodeId} more memory (nl help limits)`,
   );
 }
 
 /** A proposal can still fail, so the larger of the stored and the proposed amount counts. */
 function keptByName(view: ClusterView, proposed: Proposed): Map<string, Amount> {
   const kept = new Map<string, Amount>();
-  for (const one of view.records(SCHEDULE).values())
-    if (hasKeep(one)) kept.set(one.id, keptBy(one));
+  for (const one of view.records(SCHEDULE).values()) kept.set(one.id, keptBy(one));
   for (const { name, order } of proposed) {
     const amount = keptBy(order);
     if (amount.bytes > (kept.get(name)?.bytes ?? 0)) kept.set(name, amount);
@@ -79,12 +79,18 @@ function keptByName(view: ClusterView, proposed: Proposed): Map<string, Amount> 
   return kept;
 }
 
-/** A period counts as nothing for the runs that a trigger starts, whose frequency is unknown. */
-function keptBy({ keepRuns, keepMillis, when, jobs }: ScheduleSpec): Amount {
-  const times = keepRuns ?? (keepMillis ? (timesPerYear(when) * keepMillis) / YEAR_MILLIS : 0);
-  if (times === 0) return NOTHING;
+const keptBy = (schedule: ScheduleSpec): Amount => amounts.getOrInsertComputed(schedule, mostKept);
+
+/**
+ * With the definition, and the run that has not finished. The frequency of the runs that a trigger
+ * starts is unknown, so a period counts only the last of them.
+ */
+function mostKept({ keepRuns, keepMillis, when, jobs }: ScheduleSpec): Amount {
+  const inPeriod = keepMillis ? (timesPerYear(when) * keepMillis) / YEAR_MILLIS : 0;
+  const times = 1 + (keepRuns ?? Math.max(inPeriod, LAST_RUNS));
   const { count, bytes } = runs.getOrInsertComputed(jobs, oneRun);
-  return { count: times * count, bytes: times * bytes };
+  const definitionBytes = jobs.reduce((total, { spec }) => total + spec.length, 0);
+  return { count: times * count, bytes: times * bytes + definitionBytes };
 }
 
 /** The runs of a single job share its spec. The steps of a flow name each other's ids. */
@@ -92,8 +98,8 @@ const oneRun = (jobs: ScheduleSpec["jobs"]): Amount =>
   scheduledSpecs(jobs)
     .map(({ spec }, i) => {
       const count = 1 + (spec.array?.count ?? 0);
-      const specBytes = jobs.length > 1 ? (jobs[i]?.spec.length ?? 0) : 0;
-      return { count, bytes: count * (jobCost(0) + RECORD_COSTS.scheduled) + specBytes };
+      const stepBytes = jobs.length > 1 ? RECORD_COSTS.step + (jobs[i]?.spec.length ?? 0) : 0;
+      return { count, bytes: count * (jobCost(0) + RECORD_COSTS.scheduled) + stepBytes };
     })
     .reduce(sum, NOTHING);
 

@@ -59,10 +59,16 @@ function toStored(after: Step["after"]): StoredAfter {
   return { ...after, any: [...after.any, ...shifted] };
 }
 
-const fromStored = (stored: StoredAfter): Step["after"] => ({
-  ...stored,
-  any: stored.any.filter((position) => position < NOT_FAILED_OFFSET),
-  not_failed: stored.any.flatMap((one) => (one < NOT_FAILED_OFFSET ? [] : one - NOT_FAILED_OFFSET)),
+const NO_POSITIONS: readonly number[] = [];
+
+/** Most lists are empty, and an array of its own would cost more than the rest of the step. */
+const shared = (list: readonly number[]) => (list.length === 0 ? NO_POSITIONS : list);
+
+const fromStored = ({ success, failure, any }: StoredAfter): Step["after"] => ({
+  success: shared(success),
+  failure: shared(failure),
+  any: shared(any.filter((position) => position < NOT_FAILED_OFFSET)),
+  not_failed: shared(any.flatMap((one) => (one < NOT_FAILED_OFFSET ? [] : one - NOT_FAILED_OFFSET))),
 });
 
 const after: Field<Step["after"]> = {

@@ -9,6 +9,11 @@ type OverBudget = {
   readonly remedy: string;
   readonly isTemporary: boolean;
 };
+type ElementsOverBudget = {
+  readonly count: number;
+  readonly budget: string;
+  readonly nodeId: string;
+};
 type InState = OnJob & { readonly state: JobState };
 type Finished = OnJob & { readonly state: string; readonly exitCode: number | null };
 
@@ -91,6 +96,12 @@ export const JOB_REJECTIONS = {
       `the cluster has reached its ${budget}`,
       remedy,
       isTemporary ? 200 : 0,
+    ),
+  "elements-over-budget": ({ count, budget, nodeId }: ElementsOverBudget) =>
+    nlError(
+      "refused",
+      `arrays would have ${count} further elements, and these do not fit the ${budget}`,
+      `submit smaller arrays, wait for unfinished jobs, or give ${nodeId} more memory (nl help limits)`,
     ),
   "queue-full": ({ limit }: { readonly limit: number }) =>
     nlError(

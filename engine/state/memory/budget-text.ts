@@ -39,5 +39,5 @@ export function budgetWarnings(view: ClusterView): readonly string[] {
   ];
 }
 
-const awaitsOperator = (view: ClusterView, budget: MemoryBudget): boolean =>
+export const awaitsOperator = (view: ClusterView, budget: MemoryBudget): boolean =>
   excessBytes(view, budget) > 0 && !isConfirmed(view, budget);

@@ -16,7 +16,7 @@ export type MemoryBudget = {
 
 /** The fractions of the budget at which each measure begins. Submissions are rejected at 1. */
 export const BUDGET_SHARES = {
-  smallArray: 0.1,
+  deletedFlows: 0.1,
   tombstones: 0.25,
   schedules: 0.75,
   workers: 0.75,
@@ -24,6 +24,8 @@ export const BUDGET_SHARES = {
   deletion: 0.9,
   /** Beyond what submissions and a few scheduled runs can reach. */
   outgrown: 1.1,
+  /** Beyond what the longest list of items adds to an admitted array. */
+  endangered: 1.3,
 } as const;
 
 /** The heap doubles between collections, and a follower holds two states while it loads a snapshot. */

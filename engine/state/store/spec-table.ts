@@ -25,6 +25,7 @@ const TRAITS = {
   hasUploads: 16,
   hasCallerEnv: 32,
   hasMemoryMax: 64,
+  hasArray: 128,
 } as const;
 /** The hash is two numbers, because a string would double the size of the record. */
 export class InternedSpec implements SpecRecord {
@@ -45,6 +46,7 @@ export class InternedSpec implements SpecRecord {
     this.priority = numberIn(bytes, "priority");
     this.#traits =
       (relatesToOthers(bytes) ? TRAITS.relates : 0) +
+      (hasField(bytes, "array") ? TRAITS.hasArray : 0) +
       (hasField(bytes, "notify") ? TRAITS.notifies : 0) +
       (numberIn(bytes, "pendingTimeoutMillis") > 0 ? TRAITS.hasPendingTimeout : 0) +
       (numberIn(bytes, "memoryMaxBytes") > 0 ? TRAITS.hasMemoryMax : 0) +
@@ -56,6 +58,10 @@ export class InternedSpec implements SpecRecord {
   /** The job has dependencies or a concurrency key, or is an array. */
   get relates(): boolean {
     return (this.#traits & TRAITS.relates) !== 0;
+  }
+
+  get hasArray(): boolean {
+    return (this.#traits & TRAITS.hasArray) !== 0;
   }
 
   get hasUploads(): boolean {

@@ -222,7 +222,7 @@ export class StateStore implements ClusterView {
       RECORD_COSTS.firstRun * (pending + assigned + running) +
       RECORD_COSTS.attempt * this.#attempts.size +
       RECORD_COSTS.record * records +
-      RECORD_COSTS.worker * (this.commonNodes.size - this.servers.length) +
+      RECORD_COSTS.worker * (this.nodes.size - this.servers.length) +
       RECORD_COSTS.tombstone * this.#expired.size
     );
   }

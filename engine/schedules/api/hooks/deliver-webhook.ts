@@ -22,7 +22,7 @@ import { mayRecordRejection } from "../../state/reject-delivery.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedule.ts";
 import { isDelivered } from "../../state/start-delivery.ts";
 import { scheduledSpecs } from "../../state/start-run.ts";
-import { deliveryCost, rejectBacklog } from "./delivery-limits.ts";
+import { deliveryCost, rejectBacklog, rejectOverBudget } from "./delivery-limits.ts";
 import { startSignature, type Verified, verifyDelivery } from "./verify-delivery.ts";
 
 const RPC = SchedulesService.deliverWebhook;
@@ -110,6 +110,7 @@ const startDelivery: Handler<"deliverWebhook"> = async (context, caller, request
   const rejection =
     rejectSize(schedule, request.body) ??
     rejectRate(context, name, deliveryCost(schedule, request.body)) ??
+    rejectOverBudget(context.replica.view, schedule) ??
     rejectBacklog(context.replica.view, schedule);
   const started =
     rejection === null

@@ -3,6 +3,8 @@ import type { UnixMillis } from "../../../model/ids.ts";
 import { SPEC_FILES_BYTES_MAX } from "../../../model/job-spec.ts";
 import { mayAccess } from "../../../security/ownership.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
+import { awaitsOperator, budgetText } from "../../../state/memory/budget-text.ts";
+import { BUDGET_SHARES, memoryBudget } from "../../../state/memory/memory-budget.ts";
 import type { Schedule } from "../../state/schedule.ts";
 
 /** Every job of a run stores a copy of the body, so a delivery can cost 100 times its size. */
@@ -16,6 +18,19 @@ const JOB_BYTES_MIN = 4 * 1024;
 export function deliveryCost({ jobs }: Schedule, body: Uint8Array): number {
   const bytes = jobs.reduce((sum, { spec }) => sum + spec.length + body.length, 0);
   return Math.max(1, bytes / SPEC_FILES_BYTES_MAX);
+}
+
+/**
+ * Deliveries continue in a cluster that rejects submissions, but they can arrive faster than jobs are
+ * deleted. A cluster that awaits a confirmation deletes nothing, so it rejects only a backlog.
+ */
+export function rejectOverBudget(view: ClusterView, schedule: Schedule): NlError | null {
+  const budget = memoryBudget(view);
+  if (budget === null || view.storedBytes <= BUDGET_SHARES.outgrown * budget.bytes) return null;
+  if (awaitsOperator(view, budget) && view.scheduledJobs(schedule).unfinished.size === 0)
+    return null;
+  const message = `the cluster has exceeded its ${budgetText(budget)}`;
+  return nlError("overloaded", message, "send the delivery again later (nl help limits)");
 }
 
 export function rejectBacklog(

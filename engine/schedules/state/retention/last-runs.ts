@@ -17,7 +17,7 @@ import { newestMembers, successFinder, timesKeptForFiles } from "./newest-member
  * Thursday and Friday are kept. After successes on Saturday and Sunday, only these two are.
  */
 
-const LAST_RUNS = 3;
+export const LAST_RUNS = 3;
 
 /** The schedule whose rules of retention apply to these jobs, if any. */
 export function keepingSchedule(view: ClusterView, source: JobSource): Schedule | undefined {

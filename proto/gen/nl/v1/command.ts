@@ -372,7 +372,11 @@ export interface CollectJobs {
   /** Feature level 10. */
   keepNotes: KeepNote[];
   /** Replaces the limit on tombstones, if it is lower. Feature level 15. */
-  tombstonesMax?: number | undefined;
+  tombstonesMax?:
+    | number
+    | undefined;
+  /** The same for the results of deleted flows. Feature level 15. */
+  deletedFlowsMax?: number | undefined;
 }
 
 /** Lets the leader delete finished jobs to stay within this memory budget. Feature level 15. */
@@ -4560,7 +4564,7 @@ export const CancelJob: MessageFns<CancelJob> = {
 };
 
 function createBaseCollectJobs(): CollectJobs {
-  return { jobIds: [], rule: "", flowIds: [], keepNotes: [], tombstonesMax: undefined };
+  return { jobIds: [], rule: "", flowIds: [], keepNotes: [], tombstonesMax: undefined, deletedFlowsMax: undefined };
 }
 
 export const CollectJobs: MessageFns<CollectJobs> = {
@@ -4579,6 +4583,9 @@ export const CollectJobs: MessageFns<CollectJobs> = {
     }
     if (message.tombstonesMax !== undefined) {
       writer.uint32(40).uint32(message.tombstonesMax);
+    }
+    if (message.deletedFlowsMax !== undefined) {
+      writer.uint32(48).uint32(message.deletedFlowsMax);
     }
     return writer;
   },
@@ -4636,6 +4643,14 @@ export const CollectJobs: MessageFns<CollectJobs> = {
             message.tombstonesMax = reader.uint32();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.deletedFlowsMax = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4658,6 +4673,7 @@ export const CollectJobs: MessageFns<CollectJobs> = {
     message.flowIds = object.flowIds?.map((e) => e) || [];
     message.keepNotes = object.keepNotes?.map((e) => KeepNote.fromPartial(e)) || [];
     message.tombstonesMax = object.tombstonesMax ?? undefined;
+    message.deletedFlowsMax = object.deletedFlowsMax ?? undefined;
     return message;
   },
 };
