@@ -85,6 +85,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/node-status.test.ts",
     "tests/cluster/own-accounts.test.ts",
     "tests/cluster/slow-links.test.ts",
+    "tests/cluster/small-server-limits.test.ts",
     "tests/cluster/small-server.test.ts",
     "tests/cluster/upgrade-aged.test.ts",
     "tests/cluster/upgrade-earlier.test.ts",

@@ -44,7 +44,11 @@ export type FlowCalls = {
   /** Before jobs are deleted: the flows that may be empty afterwards. */
   readonly flowsKeptBy: (view: ClusterView, jobs: readonly Job[]) => readonly string[];
   /** After the deletions of an entry, like the next. */
-  readonly deleteEmptyFlows: (applying: Applying, flowIds: readonly string[], keptMax?: number) => void;
+  readonly deleteEmptyFlows: (
+    applying: Applying,
+    flowIds: readonly string[],
+    keptMax?: number,
+  ) => void;
   readonly evictTombstones: (state: StateStore, countMax?: number) => void;
 };
 

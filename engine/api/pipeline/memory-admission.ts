@@ -7,8 +7,8 @@ import type { CommandBody, Rejection, SubmittedJob } from "../../state/command.t
 import { retentionSettings } from "../../state/jobs/retention.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { hasField } from "../../state/jobs/spec-wire-fields.ts";
-import { awaitsOperator, budgetText, rejectionRemedy } from "../../state/memory/budget-text.ts";
 import { deletableBytes } from "../../state/lineage/deletable-jobs.ts";
+import { awaitsOperator, budgetText, rejectionRemedy } from "../../state/memory/budget-text.ts";
 import {
   BUDGET_SHARES,
   type MemoryBudget,

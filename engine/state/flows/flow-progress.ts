@@ -68,7 +68,9 @@ const fromStored = ({ success, failure, any }: StoredAfter): Step["after"] => ({
   success: shared(success),
   failure: shared(failure),
   any: shared(any.filter((position) => position < NOT_FAILED_OFFSET)),
-  not_failed: shared(any.flatMap((one) => (one < NOT_FAILED_OFFSET ? [] : one - NOT_FAILED_OFFSET))),
+  not_failed: shared(
+    any.flatMap((one) => (one < NOT_FAILED_OFFSET ? [] : one - NOT_FAILED_OFFSET)),
+  ),
 });
 
 const after: Field<Step["after"]> = {

@@ -4,9 +4,9 @@ import type { Flow } from "../flows/flow.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { JobSource } from "../jobs/job-source.ts";
 import type { Evictable, RetentionInput } from "../jobs/retention.ts";
-import { currentFlow } from "./latest-runs.ts";
-import { jobCost, RECORD_COSTS } from "../store/record-costs.ts";
 import { BUDGET_SHARES, type MemoryBudget } from "../memory/memory-budget.ts";
+import { jobCost, RECORD_COSTS } from "../store/record-costs.ts";
+import { currentFlow } from "./latest-runs.ts";
 
 /** For each job that the budget may delete once it is old enough, the bytes that this would free. */
 export function* deletableBytes(input: RetentionInput, budget: MemoryBudget): Generator<number> {
