@@ -26,6 +26,8 @@ type Located<Node = SyntaxNode> = {
 
 type Insertion = { readonly position: number; readonly text: string };
 
+type VariableUse = { readonly target: string | undefined; readonly source: string };
+
 /** The file descriptors for the exit codes of a pipe's parts, and for its output. */
 type Descriptors = { readonly codes: string; readonly output: string };
 
@@ -33,20 +35,20 @@ type Descriptors = { readonly codes: string; readonly output: string };
  * - `nl_part NUMBER PATTERN FD` reports the exit code of its subshell, as 0 if it matches, and keeps
  *   `$?`. It sets a trap, because `||` would turn off `-e` in the functions that the part calls.
  * - `nl_pipe COUNT` reads those reports, and returns the code of the last part that has failed. Only
- *   a killed part reports nothing.
+ *   a killed part reports nothing. It outlasts SIGTERM, so that the script still waits for the parts.
  * - `nl_grep` is a function, so that a failed redirection, which also gives 1, stays a failure.
  */
 const FUNCTIONS = [
-  'nl_part() { set -- "$?" "$@"; trap "{ nl_code=\\$?; case \\$nl_code in $3) nl_code=0;; esac;',
+  'nl_part() { set -- "$?" "$@"; trap : TERM; trap "{ nl_code=\\$?; case \\$nl_code in $3) nl_code=0;; esac;',
   'command echo $2 \\"\\$nl_code\\" >&$4; exit 0; } 2>/dev/null" EXIT; return "$1"; };',
-  'nl_pipe() { set -- "$1" 0 0; while [ "$1" != 0 ]; do',
+  'nl_pipe() { trap "" TERM; set -- "$1" 0 0; while [ "$1" != 0 ]; do',
   'IFS=" " read -r nl_at nl_code || return 137;',
   'if [ "$nl_code" != 0 ] && [ "$nl_at" -gt "$2" ]; then set -- "$1" "$nl_at" "$nl_code"; fi;',
   'set -- "$(($1 - 1))" "$2" "$3"; done; return "$3"; };',
   'nl_grep() { "$@" || { set -- "$?"; [ "$1" = 1 ] || return "$1"; }; }; ',
 ].join(" ");
-/** Where sh is bash, a script can pass its functions to another shell. */
-const EXPORTS = "export -f nl_part nl_pipe nl_grep; ";
+/** A part's trap would end the script's own `trap "" TERM`. */
+const FUNCTIONS_IF_IGNORED = FUNCTIONS.replace("trap : TERM; ", "");
 
 /** dash has no others. Those that a sourced file is least likely to use come first. */
 const DESCRIPTORS = ["7", "8", "6", "5", "4", "9", "3"];
@@ -59,6 +61,8 @@ const GREP = /(?:^|\/)(?:z|bz|xz|zstd|p)?[ef]?grep$/;
 /** The letters of the class take a value, which may contain a q. */
 const QUIET_OPTION = /^-[^-efmABCdD]*q|^--(?:quiet|silent)$/;
 const PATTERN_FOLLOWS = /^-[^-efmABCdD]*[ef]$|^--(?:regexp|file)$/;
+/** `$SOURCE` or `TARGET=$SOURCE`, also with quotes or braces. */
+const VARIABLE_WORD = /^(?:(\w+)=)?"?\$\{?(\w+|!)\}?"?$/;
 const NO_FILE = /^\/dev\/(?:null|stdout|stderr)$/;
 const COMPOUND: ReadonlySet<SyntaxNode["type"]> = new Set([
   ...(["Statement", "Redirected", "BraceGroup", "Subshell"] as const),
@@ -78,17 +82,23 @@ export function withPipeRules(script: string): PipedScript | null {
   if (all.length === 0) return null;
   const descriptors = freeDescriptors(script);
   if (unchanged.pipefail === "own" || descriptors === null) return unchanged;
-  const [tested, unchecked] = [testedNodes(nodes), uncheckedNodes(nodes)];
+  const tested = testedNodes(nodes);
+  const unchecked = new Set([
+    ...uncheckedNodes(nodes),
+    ...nodes.flatMap(killedIn),
+    ...readAsPipeStatus(all, script),
+  ]);
   const pipes = all.filter(({ node }) => !unchecked.has(node));
   const guards = pipes.flatMap(guardsAsIf);
   // A guard's `if` encloses the pipes that start or end where it does.
   const insertions = [
+    ...located.flatMap(passingFunctions),
     ...guards.map(({ opening }) => opening),
     ...pipes.flatMap((pipe) => insertionsFor(pipe, tested.has(pipe.node), descriptors)),
     ...guards.flatMap(({ closings }) => closings),
   ];
-  const exports = nodes.some(exportsFunctions) ? EXPORTS : "";
-  return { text: FUNCTIONS + exports + inserted(script, insertions), pipefail: "unused" };
+  const functions = nodes.some(ignoresTerm) ? FUNCTIONS_IF_IGNORED : FUNCTIONS;
+  return { text: functions + inserted(script, insertions), pipefail: "unused" };
 }
 
 /** Parents come before their children. */
@@ -120,8 +130,16 @@ const setsPipefail = (node: SyntaxNode): boolean =>
   /^(?:set|shopt|eval|command|builtin)$/.test(nameOf(node)) &&
   node.args.some(({ text }) => text.includes("pipefail"));
 
-const exportsFunctions = (node: SyntaxNode): boolean =>
-  isCall(node, "export") && node.args[0]?.text === "-f";
+const ignoresTerm = (node: SyntaxNode): boolean =>
+  isCall(node, "trap") && node.args.some(({ text }) => text === "''" || text === '""');
+
+/** Where sh is bash, a script can pass its functions to another shell. Their pipes need nl's. */
+function passingFunctions({ node, positionOf }: Located): readonly Insertion[] {
+  if (node.type !== "Command" || !/^(?:export|declare|typeset)$/.test(nameOf(node))) return [];
+  const [option, last] = [node.args[0], node.args.slice(1).at(-1)];
+  if (last === undefined || !/^-x?fx?$/.test(option?.text ?? "")) return [];
+  return [{ position: positionOf(last.end), text: " nl_part nl_pipe nl_grep" }];
+}
 
 const hasErrors = (node: SyntaxNode): boolean =>
   node.type === "Script" && ((node as ParsedScript).errors?.length ?? 0) > 0;
@@ -140,13 +158,45 @@ function freeDescriptors(script: string): Descriptors | null {
  * The pipes that must stay children of the script's shell. In a further subshell, `jobs` would list
  * nothing, and `kill $!` would miss a pipe in the background. Only `wait PID` reads its exit code.
  */
-function uncheckedNodes(nodes: readonly SyntaxNode[]): ReadonlySet<SyntaxNode> {
+function uncheckedNodes(nodes: readonly SyntaxNode[]): readonly SyntaxNode[] {
   const isAwaited = nodes.some((node) => isCall(node, "wait") && node.args.length > 0);
-  return new Set(
-    nodes.flatMap((node): readonly SyntaxNode[] => {
-      if (node.type === "Statement") return node.background && !isAwaited ? [node.command] : [];
-      return node.type === "Pipeline" && isCall(node.commands[0], "jobs") ? [node] : [];
-    }),
+  return nodes.flatMap((node): readonly SyntaxNode[] => {
+    if (node.type === "Statement") return node.background && !isAwaited ? [node.command] : [];
+    return node.type === "Pipeline" && isCall(node.commands[0], "jobs") ? [node] : [];
+  });
+}
+
+/** The background commands of a list that a later statement of that list always kills. */
+function killedIn(list: SyntaxNode): readonly SyntaxNode[] {
+  if (list.type !== "Script" && list.type !== "CompoundList") return [];
+  const byVariable = new Map<string, SyntaxNode | undefined>();
+  return list.commands.flatMap(({ command, background }) => {
+    if (background) byVariable.set("!", command);
+    return (background ? [] : copiedOrKilled(command)).flatMap(({ target, source }) => {
+      if (target === undefined) return byVariable.get(source) ?? [];
+      byVariable.set(target, byVariable.get(source));
+      return [];
+    });
+  });
+}
+
+/** The variables that the first command assigns to a `target`, or else passes to `kill`. */
+function copiedOrKilled(node: SyntaxNode | undefined): readonly VariableUse[] {
+  if (node?.type === "AndOr") return copiedOrKilled(node.commands[0]);
+  if (node?.type !== "Command") return [];
+  const kills = nameOf(node) === "kill" && node.args[0]?.text !== "-0";
+  return (kills ? node.args : node.prefix).flatMap((word) => {
+    const [, target, source] = VARIABLE_WORD.exec("text" in word ? word.text : "") ?? [];
+    return source === undefined ? [] : { target, source };
+  });
+}
+
+/** The last pipe before each use of bash's `PIPESTATUS`. The script checks those itself. */
+function readAsPipeStatus(pipes: readonly Located[], script: string): readonly SyntaxNode[] {
+  const endOf = ({ node, positionOf }: Located): number => positionOf(node.end);
+  const sorted = pipes.toSorted((one, other) => endOf(one) - endOf(other));
+  return [...script.matchAll(/\$\{?PIPESTATUS/g)].flatMap(
+    ({ index }) => sorted.findLast((pipe) => endOf(pipe) <= index)?.node ?? [],
   );
 }
 
@@ -225,7 +275,8 @@ function insertionsFor(
   const allowedBefore = lastDecides ? ANY_CODE : CUT_OFF;
   // Except in bash, `time` is the program of the first part.
   const time = prefixes.slice(-1).find(({ type }) => type === "Time");
-  const verdict = ` ) ${codes}>&1 >&${output} ${output}>&- | { nl_pipe ${commands.length}; } 2>/dev/null; } ${output}>&1 `;
+  // Without the outer braces, a `}` or `fi` that directly follows the pipe would be no keyword.
+  const verdict = ` ) ${codes}>&1 >&${output} ${output}>&- | { nl_pipe ${commands.length}; } 2>/dev/null; } ${output}>&1; } `;
   return commands.flatMap((part, index) => {
     const allowed = part === last ? "0" : allowedBefore;
     const report = `{ nl_part ${index + 1} ${allowed} ${codes}; } 2>/dev/null && :`;
@@ -233,7 +284,7 @@ function insertionsFor(
     const opening = ` ( ${report}; ( `;
     const call = part !== last && isGrep(part) && part.name ? [at(part.name.pos, "nl_grep ")] : [];
     return [
-      index === 0 ? at((time ?? part).pos, ` { (${opening}`) : at(part.pos, opening),
+      index === 0 ? at((time ?? part).pos, ` { { (${opening}`) : at(part.pos, opening),
       ...call,
       at(part.end, ` ) ${codes}>&- ) ${part === last ? verdict : ""}`),
     ];

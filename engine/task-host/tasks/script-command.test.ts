@@ -42,7 +42,8 @@ async function run(script: string, variables: Readonly<Record<string, string>> =
   const env = { PATH: SYSTEM, NL_JOB_ID: "testscript", NL_ATTEMPT: `${process.pid}`, ...variables };
   const launch = launchFor(["sh", "-ec", script], env);
   const { spec } = await withInterpreter(launch, { hasSandbox: false });
-  const options = { env, cwd: directory, stdin: Buffer.from("input") };
+  // In a process group of its own, as a job is, a script can use `kill 0`.
+  const options = { env, cwd: directory, stdin: Buffer.from("input"), detached: true };
   const { exitCode, stdout } = Bun.spawnSync([...spec.command], options);
   return { exitCode, stdout: stdout.toString() };
 }
@@ -238,6 +239,8 @@ for (const shell of ["dash", "bash", "busybox"]) {
       ["sh -c 'kill -9 $PPID' | cat", 137, ""],
       ["pgrep no-such-program | wc -l", 0, "0\n"],
       ["(exit 3) | cat & wait $!", 3, ""],
+      ["sleep 9 & a=$!; (exit 3) | cat & b=$!; kill $a; wait $b", 3, ""],
+      ["(exit 3) | cat & p=$!; kill -0 $p || :; if false; then kill $p; fi; wait $p", 3, ""],
       ["exec 7>&1 8>&1; echo 1 | { cat >&7; echo 2 >&8; (exit 3) | cat; }", 3, "1\n2\n"],
       ["exec 3>&1 4>&1 5>&1 6>&1 7>&1 8>&1 9>&1; false | cat", 1, ""],
     ])("%j exits with %d", async (script, exitCode, stdout) => {
@@ -257,6 +260,8 @@ for (const shell of ["dash", "bash", "busybox"]) {
       "echo 'has() { yes | grep -q y; }' >lib; . ./lib; has && echo yes | cat",
       "trap 'yes | head -1' EXIT; eval 'yes | grep -q y' && echo yes | cat",
       ": | sh -c 'echo $$ >pid' & wait; [ $! = $(cat pid) ]",
+      `: | sh -c 'echo $$ >pid' & p=$!; wait; [ $p = $(cat pid) ]; kill "$p" || wait $p || :`,
+      "f() { echo 1 | (cat) }; if f; then echo 2 | while read n; do echo $n; done fi",
       "echo 1 | ls /proc/self/fd; x=$(: | { sleep 9 >/dev/null 2>&1 & echo $!; }); kill $x",
       "x=$(echo 1 | cat - /dev/fd/3 3<<END\n2\nEND\n); echo $x | cat - <<END\n$x\nEND",
     ])("%j does what it does without the rules", async (script) => {
@@ -266,13 +271,31 @@ for (const shell of ["dash", "bash", "busybox"]) {
 
       expect(ran).toEqual({ exitCode: plain.exitCode, stdout: plain.stdout.toString() });
     });
+
+    test("the script's trap for SIGTERM waits for the parts of a pipe", async () => {
+      const part = `sh -c 'trap "sleep 0.1; echo saved >&3" TERM; kill 0'`;
+      const script = `exec 3>&1; trap 'echo cleaned; exit' TERM; : | ${part}`;
+
+      expect((await run(script, env)).stdout).toBe("saved\ncleaned\n");
+    });
+
+    test("the parts of a pipe ignore SIGTERM if the script does", async () => {
+      const ran = await run("trap '' TERM; sh -c 'kill 0; echo 1' | cat", env);
+
+      expect(ran).toEqual({ exitCode: 0, stdout: "1\n" });
+    });
   });
 }
 
-test.skipIf(Bun.which("bash") === null)("an exported function keeps its pipes", async () => {
-  const script = "f() { echo 1 | grep 1 | cat; }; export -f f; bash -c f";
-
+test.skipIf(Bun.which("bash") === null).each([
+  ["f() { echo 1 | grep 1 | cat; }; export -f f; bash -c f", 0, "1\n"],
+  ['f() { echo 1 | grep 1 | cat; }; bash -c "$(declare -f f | cat); f"', 0, "1\n"],
+  ["echo 1 | cat; declare -f absent >/dev/null", 1, "1\n"],
+  [`set +e; (exit 3) | tee $(echo out | cat); exit \${PIPESTATUS[0]}`, 3, ""],
+  [`(exit 3) | cat; echo \${PIPESTATUS[@]}; (exit 4) | cat`, 4, "3 0\n"],
+  [`(exit 4) | cat; : | :; echo \${PIPESTATUS[@]}`, 4, ""],
+])("where sh is bash, %j exits with %d", async (script, exitCode, stdout) => {
   const ran = await run(script, { PATH: `${withSh("bash")}:${SYSTEM}` });
 
-  expect(ran).toEqual({ exitCode: 0, stdout: "1\n" });
+  expect(ran).toEqual({ exitCode, stdout });
 });
