@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { usageOf } from "./idle.ts";
-import { CpuMeter, processCpuMillis } from "./lab/cpu-meter.ts";
+import { CpuMeter, hostTreeMillis, processCpuMillis } from "./lab/cpu-meter.ts";
 import type { Lab } from "./lab/lab.ts";
 import {
   baselineOf,
@@ -127,7 +127,7 @@ function readCpu(cluster: UpCluster | null, { clusters, meter }: Meters): Cpu {
   const nodes = cluster?.nodes ?? [];
   const agents = agentsMillis(nodes);
   const hosts = sum(nodes.map(({ host }) => processCpuMillis(host)));
-  const hostTrees = sum(nodes.map(({ host }) => meter.hostTreeMillis(host)));
+  const hostTrees = sum(nodes.map(({ host }) => hostTreeMillis(host)));
   const client = meter.startedMillis() - agentsMillis(clusters.flatMap((one) => one.nodes));
   const total = agents + hostTrees + client;
   return { agents, "task hosts": hosts, tasks: hostTrees - hosts, client, total };

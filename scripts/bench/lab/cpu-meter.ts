@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { Lab } from "./lab.ts";
 
 const ROOTS = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"];
+const ROOT = ROOTS.find((root) => existsSync(join(root, "cgroup.controllers"))) ?? "/none";
 const TICK_MILLIS = 10;
 
 /** CPU time of one process and its threads, without its children. */
@@ -26,13 +27,12 @@ function statMillis(pid: number, userField: number): number {
  * results are NaN.
  */
 export class CpuMeter {
-  readonly #root = ROOTS.find((root) => existsSync(join(root, "cgroup.controllers"))) ?? "/none";
   readonly #name = `nl-bench-${process.pid}`;
 
   /** Create it before anything is started, so that everything inherits the cgroup. */
   constructor(lab: Lab) {
-    const own = join(this.#root, this.#name);
-    const before = /^0::(.*)$/m.exec(readFileSync("/proc/self/cgroup", "latin1"))?.[1] ?? "";
+    const own = join(ROOT, this.#name);
+    const before = cgroupOf(process.pid);
     try {
       mkdirSync(own);
       writeFileSync(join(own, "cgroup.procs"), "0");
@@ -40,25 +40,28 @@ export class CpuMeter {
       return;
     }
     lab.onClose(async () => {
-      writeFileSync(join(this.#root, before, "cgroup.procs"), "0");
+      writeFileSync(join(ROOT, before, "cgroup.procs"), "0");
       if (readFileSync(join(own, "cgroup.procs"), "latin1") === "") rmdirSync(own);
     });
   }
 
   /** The benchmark and all that it started, except task hosts, which leave their cgroup. */
   startedMillis(): number {
-    return this.#millisOf(this.#name);
+    return cgroupMillis(this.#name);
   }
+}
 
-  /** A task host and its tasks. */
-  hostTreeMillis(hostPid: number): number {
-    const own = /^0::(.*)$/m.exec(readFileSync(`/proc/${hostPid}/cgroup`, "latin1"))?.[1] ?? "";
-    return own.startsWith("/nl/") ? this.#millisOf(join(own, "..")) : Number.NaN;
-  }
+/** A task host, from shortly after its start, and all its tasks. NaN without root. */
+export function hostTreeMillis(hostPid: number): number {
+  const own = cgroupOf(hostPid);
+  return own.startsWith("/nl/") ? cgroupMillis(join(own, "..")) : Number.NaN;
+}
 
-  #millisOf(cgroup: string): number {
-    const path = join(this.#root, cgroup, "cpu.stat");
-    if (!existsSync(path)) return Number.NaN;
-    return Number(/^usage_usec (\d+)/.exec(readFileSync(path, "latin1"))?.[1]) / 1000;
-  }
+const cgroupOf = (pid: number): string =>
+  /^0::(.*)$/m.exec(readFileSync(`/proc/${pid}/cgroup`, "latin1"))?.[1] ?? "";
+
+function cgroupMillis(cgroup: string): number {
+  const path = join(ROOT, cgroup, "cpu.stat");
+  if (!existsSync(path)) return Number.NaN;
+  return Number(/^usage_usec (\d+)/.exec(readFileSync(path, "latin1"))?.[1]) / 1000;
 }

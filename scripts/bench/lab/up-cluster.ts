@@ -14,11 +14,9 @@ import { livingProcess } from "../../../cmd/data-root/process-file.ts";
 import { stopCluster } from "../../../cmd/up/stop-cluster.ts";
 import type { Client } from "../../../engine/client/client.ts";
 import { connect } from "../../../engine/client/grpc-client.ts";
-import { orNull } from "../../../engine/lib/result.ts";
 import { isHostDirectory } from "../../../engine/model/node/host-directories.ts";
 import { CERTIFICATE_FILES } from "../../../engine/security/certificates/certificate-files.ts";
-import { withDescendants } from "../../../tests/cluster/harness/processes.ts";
-import { childrenCpuMillis } from "./cpu-meter.ts";
+import { childrenCpuMillis, hostTreeMillis } from "./cpu-meter.ts";
 import { processCpuMillis } from "./cpu-time.ts";
 import { DELAYED_HOST, delayPort } from "./delay-port.ts";
 import type { Lab } from "./lab.ts";
@@ -62,13 +60,18 @@ export async function run(argv: readonly string[], millisMax = COMMAND_MILLIS_MA
   return { millis, exitCode, output: `${out}${err}`.trim() };
 }
 
-/** A starter that still runs has not passed the time of its elements on to the task host. */
-export function treeCpuMillis({ nodes }: UpCluster): number {
-  const pids = new Set(withDescendants(nodes.flatMap(({ agent, host }) => [agent, host])));
-  return [...pids].reduce(
-    (sum, pid) => sum + (orNull(() => processCpuMillis(pid) + childrenCpuMillis(pid)) ?? 0),
+/**
+ * The CPU time of the agents, the task hosts and their tasks. It never falls. A sum over the
+ * processes would, because no parent collects the time of a warm sandbox that ends.
+ */
+export function treeCpuMillis({ nodes }: Pick<UpCluster, "nodes">): number {
+  const millis = nodes.reduce(
+    (sum, { agent, host }) =>
+      sum + processCpuMillis(agent) + childrenCpuMillis(agent) + hostTreeMillis(host),
     0,
   );
+  if (Number.isNaN(millis)) throw new Error("the CPU time of tasks needs root and cgroup v2");
+  return millis;
 }
 
 /** Runs `nl up` in the lab's directory; stopped with the lab, or by `down`. */

@@ -4,7 +4,7 @@ import { Turns } from "../../../cmd/cluster/add/turns.ts";
 import { stopCluster } from "../../../cmd/up/stop-cluster.ts";
 import { writeBootTools } from "../../../tests/cluster/harness/boot-tools.ts";
 import { usageOf } from "../idle.ts";
-import { CpuMeter } from "../lab/cpu-meter.ts";
+import { CpuMeter, hostTreeMillis } from "../lab/cpu-meter.ts";
 import type { Lab } from "../lab/lab.ts";
 import { PROGRAMS } from "../lab/map-peers.ts";
 import { need } from "../lab/running-cluster.ts";
@@ -127,7 +127,7 @@ async function removePersonal({ cluster }: Bench, users: readonly string[]): Pro
 async function measure(bench: Bench, workers: readonly Worker[]): Promise<readonly Sample[]> {
   const { cluster, meter, rounds } = bench;
   const hosts = (nodes: readonly Worker[]): number =>
-    sum(nodes.map(({ host }) => meter.hostTreeMillis(host)));
+    sum(nodes.map(({ host }) => hostTreeMillis(host)));
   const read = (): Sample => ({
     total: meter.startedMillis() + hosts([...cluster.nodes, ...workers]),
     own: hosts(workers) + sum(workers.map(({ agent }) => usageOf(agent).cpuMillis)),

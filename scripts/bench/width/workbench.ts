@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { childrenCpuMillis } from "../lab/cpu-meter.ts";
+import { processCpuMillis } from "../lab/cpu-time.ts";
 import type { Lab } from "../lab/lab.ts";
 import type { Build } from "../lab/timed-row.ts";
 import { treeCpuMillis, type UpCluster, up } from "../lab/up-cluster.ts";
@@ -119,7 +120,11 @@ export class Workbench {
 export async function measureUp(lab: Lab, build: Build): Promise<Cost> {
   const before = childrenCpuMillis(process.pid);
   const cluster = await up(lab, { ...build, name: `up-${Date.now()}`, driver: "process" });
-  const cost = { client: childrenCpuMillis(process.pid) - before, nodes: treeCpuMillis(cluster) };
+  const client = childrenCpuMillis(process.pid) - before;
+  // A host's cgroup lacks the time in which it started, and no task has run yet.
+  const nodes = cluster.nodes
+    .flatMap(({ agent, host }) => [agent, host])
+    .reduce((sum, pid) => sum + processCpuMillis(pid) + childrenCpuMillis(pid), 0);
   await cluster.down();
-  return cost;
+  return { client, nodes };
 }
