@@ -16,6 +16,7 @@ export type BufferedChunk = {
 /** Reads at most one chunk ahead while another is in flight. */
 export class BufferedInput {
   readonly #waiting = new Set<() => void>();
+  readonly #isCompared: boolean;
   #parts: Uint8Array[] = [];
   #bytes = 0;
   #dropped = NO_INPUT;
@@ -23,7 +24,9 @@ export class BufferedInput {
   /** The error that ended the source early, if any. */
   #failure: unknown = null;
 
-  constructor(source: AsyncIterable<Uint8Array>) {
+  /** Only an input that `isCompared` has a checksum, which costs as much as sending it. */
+  constructor(source: AsyncIterable<Uint8Array>, { isCompared }: { readonly isCompared: boolean }) {
+    this.#isCompared = isCompared;
     void this.#gather(source);
   }
 
@@ -47,7 +50,9 @@ export class BufferedInput {
   drop(bytes: number): void {
     const first = bytes === 0 ? undefined : this.#parts.shift();
     if (first === undefined) return;
-    this.#dropped = extendChecksum(this.#dropped, first.subarray(0, bytes));
+    this.#dropped = this.#isCompared
+      ? extendChecksum(this.#dropped, first.subarray(0, bytes))
+      : { ...NO_INPUT, bytes: this.#dropped.bytes + bytes };
     if (first.length > bytes) this.#parts.unshift(first.subarray(bytes));
     this.#bytes -= bytes;
     this.#notify();

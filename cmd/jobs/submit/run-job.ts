@@ -26,6 +26,7 @@ import { cancelOnInterrupt } from "../cancel-on-interrupt.ts";
 import { newId } from "../new-id.ts";
 import { reportEnd } from "../notes/report-end.ts";
 import type { RunArgs } from "../run.ts";
+import { compileAsUsual } from "../../cli/process/jit-policy.ts";
 import { BufferedInput } from "./buffered-input.ts";
 import { compareInput } from "./compare-input.ts";
 import { withFullIds } from "./full-ids.ts";
@@ -254,8 +255,10 @@ type Following = CommandContext<RunArgs> & {
 async function followWithInput(following: Following, existed: boolean): Promise<Job> {
   const { client, jobId, world, args } = following;
   if (!args.interactive) return follow(following, null);
-  const input = new BufferedInput(world.input());
-  if (!isIdGiven(args)) return follow(following, input);
+  const isCompared = isIdGiven(args);
+  const input = new BufferedInput(world.input(), { isCompared });
+  if (!isCompared) return follow(following, input);
+  compileAsUsual();
   const known = existed ? orFail(await client.getJob(jobId)).job : undefined;
   if (known !== undefined && known.finishedAt > 0) {
     await compareInput(known, { input, existed, world });

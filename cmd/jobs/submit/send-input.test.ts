@@ -12,7 +12,7 @@ const jobId = "testtesttest" as JobId;
 function send(client: InputSending["client"], world: Pick<World, "input" | "err">): Promise<void> {
   const { signal } = new AbortController();
   const sending = { client, jobId, world, signal, hasGivenId: true };
-  return sendInput(new BufferedInput(world.input()), sending);
+  return sendInput(new BufferedInput(world.input(), { isCompared: true }), sending);
 }
 
 /** A job that accepts at most `stepBytes` per call and `readsMax` in total. */

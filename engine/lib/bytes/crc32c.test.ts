@@ -11,6 +11,16 @@ describe("crc32c", () => {
     expect(crc32c(0, new Uint8Array(0))).toBe(0);
   });
 
+  test("gives a long input the value of its short parts, at any alignment", () => {
+    const all = new Uint8Array(1_100).map((_, at) => (at * at) >>> 3);
+
+    for (let start = 0; start < 9; start++) {
+      const bytes = all.subarray(start, 1_030 + 2 * start);
+      const ofParts = crc32c(crc32c(7, bytes.subarray(0, 500)), bytes.subarray(500));
+      expect(crc32c(7, bytes)).toBe(ofParts);
+    }
+  });
+
   test("can be continued at every split point", () => {
     const bytes = new Uint8Array(41).map((_, at) => at * 37);
 
