@@ -18,12 +18,14 @@ import { failoversOf } from "./check-machines.ts";
 import { CRONTAB_PROJECT, rejectCrontabCheck, rejectReplacedLine } from "./crontab-check.ts";
 import type { ApplyOptions, Change, DesiredResource, Section } from "./desired-resource.ts";
 
+let reader: typeof import("../../engine/schedules/documents-reader.ts") | undefined;
+
 export const schedules: Section = {
   noun: "schedule",
   limits: { cluster: LIMITS.schedules, user: USER_LIMITS.schedules },
   read: async (name, value, reading) => {
-    const { readSchedule } = await import("../../engine/schedules/documents-reader.ts");
-    const read = await readSchedule(name, value, reading);
+    reader ??= await import("../../engine/schedules/documents-reader.ts");
+    const read = await reader.readSchedule(name, value, reading);
     if (!read.ok) return read;
     return (await rejectDependencies(read.value)) ?? ok(desiredFor(read.value));
   },

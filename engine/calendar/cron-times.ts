@@ -31,6 +31,9 @@ export function lastCronTimes(
   return [...new Set(all)].sort((a, b) => b - a).slice(0, count);
 }
 
+/** False for a valid expression that names a date which does not exist. */
+export const hasMatch = (expression: string): boolean => nextWallTime(expression, 0) !== null;
+
 export const followsElapsedTime = (cron: string): boolean =>
   cronExpressions(cron).every(runsEveryHour);
 

@@ -10,6 +10,7 @@ export const ACCEPT_SCHEMA = z.union([z.array(z.string()), z.string()]);
 
 /** The names in order, as a schedule stores them. A name that no check has is without effect. */
 export function parseAccept(value: unknown = []): Result<{ readonly accept?: string }, SpecError> {
+  if (Array.isArray(value) && value.length === 0) return ok({});
   const list = "nl help warnings lists the names";
   const names = [...new Set(acceptedNames(value))].filter(Boolean).sort();
   const isList = [value].flat().every((one) => typeof one === "string");

@@ -50,7 +50,7 @@ function definitionChecks(outer: Fields): readonly FieldCheck[] {
     ...stepChecks(outer, "the job", {}),
     ...("defaults" in outer ? under(["defaults"], jobChecks(defaults, defaults, parameters)) : []),
     ...steps,
-    ...resultChecks(outer),
+    ...(STEP_PARTS.some((part) => part in outer) ? resultChecks(outer) : []),
   ];
 }
 
@@ -72,6 +72,7 @@ const EMPTY_NOTIFY = "an empty list does not turn off default receivers; for tha
 const NO_RESULT = "an approval without a command has no result, so the step would fail";
 
 function stepChecks(step: Fields, name: string, flow: Fields): readonly FieldCheck[] {
+  if (!("jobs" in flow || step["approve"])) return [];
   const hasProgram = ["run", "command", "type"].some((field) => field in step);
   const listsItems = (job: string): boolean =>
     "items_from" in mapping(mapping(mapping(flow["jobs"])[job])["array"]);

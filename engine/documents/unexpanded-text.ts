@@ -54,14 +54,17 @@ export function unexpandedArgument(job: Fields): FieldCheck[] {
   return [{ name: "unexpanded-text", path: ["command"], sentence }];
 }
 
-const textsOf = (value: unknown): readonly string[] =>
-  [value].flat().filter((one) => typeof one === "string");
+function textsOf(value: unknown): readonly string[] {
+  if (Array.isArray(value)) return value.filter((one) => typeof one === "string");
+  return typeof value === "string" ? [value] : [];
+}
 
 const isLiteral = (name: string, script: string): boolean =>
   LITERAL_VARIABLE.test(name) || EXPANDS_VALUES.test(script) || script.includes(`-c "$${name}"`);
 
 /** The words of `command` that its program receives as they are. An entrypoint may be a shell. */
 function ownWords({ command, entrypoint }: Fields): readonly string[] {
+  if (command === undefined) return [];
   const words = textsOf(entrypoint).some(Boolean) ? [] : textsOf(command);
   const shell = words.findIndex((word) => STARTS_SHELL.test(word));
   return shell < 0 ? words : words.slice(0, shell);

@@ -125,10 +125,13 @@ export async function withHere(
 ): Promise<unknown> {
   const isFlagged = context.args.here === true;
   const names: string[] = [];
+  let hasHere = isFlagged;
   await eachJob(document, (job) => {
+    hasHere ||= "here" in job;
     for (const name of writtenVariables(job)) names.push(name);
     return job;
   });
+  if (!hasHere) return document;
   // Read on demand, because a file without `here` must cause no warning.
   let known: Shell | undefined;
   const shell = (): Shell => (known ??= { variables: callerVariables(context, names), umask });

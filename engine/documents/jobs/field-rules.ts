@@ -14,10 +14,16 @@ import { type SpecError, specError } from "./spec-error.ts";
 const EXIT_CODE_MAX = 255;
 const TIB = 1_024 ** 4;
 
+/** Rows of one shape, which the runtime reads much faster than the fields themselves. */
+const ROWS = ALL_FIELDS.filter(
+  ({ field }) => isNumeric(field) || ["text", "list", "exit-codes"].includes(field.type),
+).map((entry) => ({ entry, key: entry.key, isNested: entry.group !== null, unset: entry.field.default }));
+
 /** Checks the ranges, lengths and formats that the table of job fields declares. */
 export function checkFields(spec: JobSpec): SpecError | null {
-  for (const entry of ALL_FIELDS) {
-    const error = checkField(entry, valueIn(spec, entry));
+  for (const { entry, key, isNested, unset } of ROWS) {
+    const value = isNested ? valueIn(spec, entry) : spec[key as keyof JobSpec];
+    const error = value === unset || value === undefined ? null : checkField(entry, value);
     if (error !== null) return error;
   }
   return null;
@@ -36,11 +42,10 @@ export function parseNumberField(
 }
 
 function checkField({ field, path }: FieldEntry, value: unknown): SpecError | null {
-  if (value === field.default || value === undefined) return null;
   if (isNumeric(field)) return checkRange(path, field, value as number);
   if (field.type === "text") return checkFormat(path, field.format, value as string);
   if (field.type === "list") return checkList(path, field, value as readonly string[]);
-  return field.type === "exit-codes" ? checkExitCodes(path, value as readonly number[]) : null;
+  return checkExitCodes(path, value as readonly number[]);
 }
 
 function checkRange(path: string, field: NumberField, value: number): SpecError | null {

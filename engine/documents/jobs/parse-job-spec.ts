@@ -124,34 +124,42 @@ function rejectValue(value: unknown, path: readonly string[]): SpecError | null 
 /** `document` has passed the schema. */
 type Source = { readonly document: Values; readonly written: Written };
 
-/** `defaults` has every key, but a value only for a field whose default is a constant. */
+/** A job sets few of the fields, so the values of all others are computed once. */
 type Table = {
-  readonly rows: readonly Pick<Target, "key" | "field">[];
+  readonly rows: readonly Row[];
   readonly defaults: Values;
+};
+
+type Row = Pick<Target, "key" | "field"> & {
+  readonly name: string;
+  /** It is read even if it is absent, because it is required or its default depends on others. */
+  readonly isDependent: boolean;
 };
 
 const tables = new WeakMap<Fields, Table>();
 
-function tableOf(fields: Fields): Table {
-  const rows = Object.entries(fields).map(([key, field]) => ({ key, field }));
-  const defaults = rows.map(({ key, field }) => [key, constantDefault(field)]);
-  return { rows, defaults: Object.fromEntries(defaults) };
-}
+const NOTHING_WRITTEN: Source = { document: {}, written: () => null };
 
-function constantDefault(field: Field): unknown {
-  if (field.type === "custom" || field.type === "group" || field.type === "mapping") return;
-  if (isNumeric(field)) return field.defaultAtLeast === undefined ? field.default : undefined;
-  return plainValue(field, undefined);
+function tableOf(fields: Fields): Table {
+  const defaults: Record<string, unknown> = {};
+  const rows = Object.entries(fields).map(([key, field]) => {
+    const absent = readField({ key, field, path: "", siblings: {} }, undefined, NOTHING_WRITTEN);
+    const isDependent = !absent.ok || (isNumeric(field) && field.defaultAtLeast !== undefined);
+    defaults[key] = absent.ok ? absent.value : undefined;
+    return { key, field, name: field.name ?? "", isDependent };
+  });
+  return { rows, defaults };
 }
 
 function readFields(fields: Fields, prefix: string, source: Source): Result<Values, SpecError> {
   const { rows, defaults } = tables.getOrInsertComputed(fields, tableOf);
+  const { document } = source;
   const values = { ...defaults };
-  for (const { key, field } of rows) {
-    const input = field.name === undefined ? undefined : source.document[field.name];
-    if (input === undefined && values[key] !== undefined) continue;
-    const path = `${prefix}${field.name}`;
-    const value = readField({ key, field, path, siblings: values }, input, source);
+  for (const row of rows) {
+    if (!(row.name in document || row.isDependent)) continue;
+    const { key, field, name } = row;
+    const target = { key, field, path: prefix + name, siblings: values };
+    const value = readField(target, document[name], source);
     if (!value.ok) return value;
     values[key] = value.value;
   }

@@ -6,10 +6,7 @@ export const cronExpressions = (cron: string): readonly string[] =>
   cron.split(";").map((expression) => expression.trim());
 
 export const joinCron = (expressions: readonly string[]): string =>
-  expressions
-    .flatMap(cronExpressions)
-    .map((expression) => expression.replace(/\s+/g, " "))
-    .join("; ");
+  expressions.join(";").trim().replace(/\s+/g, " ").replace(/ ?; ?/g, "; ");
 
 /** An expression for every hour follows elapsed time. Any other runs once for each wall time. */
 export const runsEveryHour = (expression: string): boolean =>

@@ -28,8 +28,13 @@ type NewerKey = KeysWith<{ level: number }>;
 /** What a client program passes: it may have been written before the newer fields existed. */
 export type SubmittedSpec = Omit<JobSpec, NewerKey> & Partial<Pick<JobSpec, NewerKey>>;
 
+const NEWER_DEFAULTS = NEWER_FIELDS.filter(({ field }) => field.default !== undefined);
+
+/** The fields that some supported cluster lacks. */
+const NEWEST_FIELDS = NEWER_FIELDS.filter(({ field }) => (field.level ?? 0) > OLDEST_LEVEL);
+
 export function withDefaults(spec: SubmittedSpec): JobSpec {
-  const missing = NEWER_FIELDS.filter((entry) => valueIn(spec, entry) === undefined);
+  const missing = NEWER_DEFAULTS.filter((entry) => valueIn(spec, entry) === undefined);
   return missing.reduce(
     (full, entry) => withValue(full, entry, entry.field.default),
     spec,
@@ -39,7 +44,7 @@ export function withDefaults(spec: SubmittedSpec): JobSpec {
 /** The lowest feature level that supports every field that the spec sets. */
 export function levelOfSpec(spec: SubmittedSpec): number {
   let highest = spec.killMode === "stop" ? BACKGROUND_LEVEL : OLDEST_LEVEL;
-  for (const entry of NEWER_FIELDS) {
+  for (const entry of NEWEST_FIELDS) {
     const { level = 0 } = entry.field;
     if (level > highest && isSet(spec, entry)) highest = level;
   }

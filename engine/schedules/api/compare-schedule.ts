@@ -25,10 +25,8 @@ export function compareSchedule(
   const known = view.records(SCHEDULE).get(body.name);
   if (known === undefined) return { change: "created", fields: [] };
   const fields = [...differences(known, body)];
-  const [before, after] = [markIn(known.jobs), markIn(body.order.jobs)];
-  // Its owner lifts a mark by setting it again with a credential that gets a weaker one.
-  const isLifted = known.principal === author && strongestMark([before, after]) !== after;
-  if (fields.length === 0 && isLifted) fields.push("role");
+  if (fields.length === 0 && known.principal === author && isLifted(known.jobs, body.order.jobs))
+    fields.push("role");
   if (known.parameters !== body.parameters) fields.push("parameters");
   // A placeholder can move without changing the jobs that the defaults produce.
   if (fields.length === 0 && !isSameSource(known.source, body.source)) fields.push("jobs");
@@ -36,6 +34,14 @@ export function compareSchedule(
   if ((body.project ?? known.project) !== known.project) fields.unshift("project");
   if (body.takeOver) fields.unshift("owner");
   return { change: fields.length > 0 ? "changed" : "same", fields };
+}
+
+/** Its owner lifts a mark by setting it again with a credential that gets a weaker one. */
+function isLifted(known: readonly ScheduledJob[], wanted: readonly ScheduledJob[]): boolean {
+  const before = markIn(known);
+  if (before === "none") return false;
+  const after = markIn(wanted);
+  return strongestMark([before, after]) !== after;
 }
 
 const markIn = (jobs: readonly ScheduledJob[]): Mark =>

@@ -2,7 +2,7 @@ import type { ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
 import { droppedOption } from "../../api/jobs/reject-dropped-field.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import { OLDEST_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
 import { NEWER_FIELDS, valueIn, withValue } from "../../model/job-fields/field-list.ts";
 import { isSet } from "../../model/job-fields/spec-defaults.ts";
 import { specFromMessage } from "../../model/wire/spec-message.ts";
@@ -18,6 +18,7 @@ export function preserveJobFields(
   known: Pick<Schedule, "jobs"> | undefined,
   clientLevel: number,
 ): Result<ScheduleDefinition, NlError> {
+  if (clientLevel >= FEATURE_LEVEL) return ok(message);
   const unknown = NEWER_FIELDS.filter(({ field }) => (field.level ?? 0) > clientLevel);
   const stored = unknown.length === 0 ? [] : scheduledSpecs(known?.jobs ?? []);
   let { jobs } = message;

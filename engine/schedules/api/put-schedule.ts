@@ -111,6 +111,7 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
     principal,
     now: context.replica.clockTime(),
     planned: earlier,
+    specs,
   });
   const answer = {
     change,

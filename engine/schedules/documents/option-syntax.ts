@@ -57,14 +57,13 @@ const OWN_SYNTAX: Readonly<Partial<Record<OptionField, Syntax>>> = {
   accept: { schema: ACCEPT_SCHEMA, parse: parseAccept },
 };
 
-const SYNTAX: Readonly<Record<string, Syntax>> = Object.fromEntries(
-  Map.groupBy(OPTION_ROWS, ({ field }) => field as OptionField)
-    .entries()
-    .map(([field, rows]) => [field, OWN_SYNTAX[field] ?? plainSyntax(rows)]),
+const SYNTAX = Array.from(
+  Map.groupBy(OPTION_ROWS, ({ field }) => field as OptionField),
+  ([field, rows]) => ({ field, ...(OWN_SYNTAX[field] ?? plainSyntax(rows)) }),
 );
 
 export const OPTION_SCHEMAS = Object.fromEntries(
-  Object.entries(SYNTAX).map(([field, { schema }]) => [field, schema]),
+  SYNTAX.map(({ field, schema }) => [field, schema]),
 ) as Readonly<Record<OptionField, z.ZodType>>;
 
 /** Reads the options among the fields of a schedule file. */
@@ -72,7 +71,7 @@ export function parseOptions(
   fields: Readonly<Record<string, unknown>>,
 ): Result<ScheduleOptions, SpecError> {
   const given: Partial<ScheduleOptions> = {};
-  for (const [field, { parse }] of Object.entries(SYNTAX)) {
+  for (const { field, parse } of SYNTAX) {
     if (fields[field] === undefined) continue;
     const parsed = parse(fields[field]);
     if (!parsed.ok) return parsed;

@@ -1,5 +1,5 @@
 import { cronError } from "../../calendar/cron-error.ts";
-import { nextCronTime } from "../../calendar/cron-times.ts";
+import { hasMatch } from "../../calendar/cron-times.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
 import { type SpecError, specError } from "../../documents/jobs/spec-error.ts";
 import { cronExpressions } from "../../lib/time/cron-list.ts";
@@ -84,7 +84,7 @@ function checkWhen({ when }: Ruled): SpecError | null {
   }
   const error = cronError(when.cron);
   if (error !== null) return specError("cron", error.message, error.suggestion);
-  const never = cronExpressions(when.cron).find((one) => nextCronTime(one, "UTC", 0) === null);
+  const never = cronExpressions(when.cron).find((one) => !hasMatch(one));
   if (never === undefined) return null;
   return specError("cron", `"${never}" never matches a date`, "no month has that day");
 }

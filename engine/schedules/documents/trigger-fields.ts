@@ -26,6 +26,8 @@ const FIELDS = {
   ],
 } as const satisfies Record<keyof Triggers, readonly [z.ZodType, string, string]>;
 
+const NAMES = Object.keys(FIELDS) as readonly (keyof Triggers)[];
+
 export const TRIGGER_SCHEMAS = Object.fromEntries(
   Object.entries(FIELDS).map(([field, [schema]]): [string, z.ZodType] => [field, schema]),
 ) as Readonly<Record<keyof Triggers, z.ZodType>>;
@@ -34,9 +36,10 @@ export const TRIGGER_SCHEMAS = Object.fromEntries(
 export function parseTriggers(
   fields: Readonly<Partial<Record<keyof Triggers, unknown>>>,
 ): Result<Triggers, SpecError> {
-  for (const [field, [schema, expected, example]] of Object.entries(FIELDS)) {
-    const value = fields[field as keyof Triggers];
+  for (const field of NAMES) {
+    const value = fields[field];
     if (value === undefined) continue;
+    const [schema, expected, example] = FIELDS[field];
     const parsed = schema.safeParse(value, { reportInput: true });
     if (parsed.success) continue;
     const input = parsed.error.issues[0]?.input;

@@ -1,3 +1,4 @@
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
 import { hasAlertRules } from "./schedule.ts";
 import type { ScheduleOptions } from "./schedule-fields.ts";
@@ -24,14 +25,17 @@ export const OPTION_ROWS: readonly OptionRow[] = Object.entries<
   })),
 );
 
+/** Of one shape, which the runtime reads much faster than the rows themselves. */
+const KEYS = OPTION_ROWS.map((row) => ({ row, key: row.key, unset: row.default }));
+
 const DEFAULTS = Object.fromEntries(OPTION_ROWS.map((row) => [row.key, row.default]));
 
 /** Every option, with the default for one that is absent or above `level`. Does not validate. */
 export function pickOptions(source: WithOptions, level = Infinity): ScheduleOptions {
   const options: Record<string, unknown> = { ...DEFAULTS };
-  for (const row of OPTION_ROWS) {
-    const value = source[row.key];
-    if (value != null && (row.level ?? 0) <= level) options[row.key] = value;
+  for (const { row, key } of KEYS) {
+    const value = source[key];
+    if (value != null && (row.level ?? 0) <= level) options[key] = value;
   }
   return options as ScheduleOptions;
 }
@@ -49,8 +53,13 @@ export function groupOptions(options: ScheduleOptions) {
 }
 
 /** The options that differ. With `{}` as `other`, those that are set. */
-export const changedOptions = (one: WithOptions, other: WithOptions): readonly OptionRow[] =>
-  OPTION_ROWS.filter((row) => (one[row.key] ?? row.default) !== (other[row.key] ?? row.default));
+export function changedOptions(one: WithOptions, other: WithOptions): readonly OptionRow[] {
+  const changed: OptionRow[] = [];
+  for (const { row, key, unset } of KEYS) {
+    if ((one[key] ?? unset) !== (other[key] ?? unset)) changed.push(row);
+  }
+  return changed;
+}
 
 /** The stored options that a client omits only because they are newer than it is. */
 export function preservedOptions(
@@ -58,6 +67,7 @@ export function preservedOptions(
   sent: WithOptions,
   clientLevel: number,
 ): Partial<ScheduleOptions> {
+  if (clientLevel >= FEATURE_LEVEL) return {};
   const sentPaths = new Set(changedOptions(sent, {}).map((row) => row.path));
   const isOmitted = ({ key, path, refines }: OptionRow): boolean =>
     refines ? sent[key] === undefined && sent[refines] === stored[refines] : !sentPaths.has(path);

@@ -28,11 +28,12 @@ export const triggersToWire = ({ needs = [], except = [], webhook }: Triggers = 
 
 /** The names of the triggers that differ. */
 export function changedTriggers(one: Triggers, other: Triggers): readonly string[] {
+  if (!hasTriggers(one) && !hasTriggers(other)) return [];
   const before = new Map(Object.entries(pickTriggers(one)));
   return Object.entries(pickTriggers(other))
     .filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(before.get(name)))
     .map(([name]) => name);
 }
 
-export const hasTriggers = (triggers: Triggers): boolean =>
-  Object.values(pickTriggers(triggers)).some(Boolean);
+export const hasTriggers = ({ needs, except, webhook }: Triggers): boolean =>
+  Boolean(needs?.length || except?.length || webhook);

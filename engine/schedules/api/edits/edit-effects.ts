@@ -1,8 +1,10 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { warningTexts } from "../../../documents/checks.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
+import { specifiesLimit } from "../../../model/node/limit-enforcement.ts";
 import { unenforcedMemory } from "../../../scheduler/unenforced-memory.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
+import type { NamedSpec } from "../../../state/flows/bind-flow.ts";
 import { pickTriggers } from "../../model/triggers.ts";
 import { withdrawnTimes } from "../../scheduler/stranded-jobs.ts";
 import { BACKFILL } from "../../state/backfill.ts";
@@ -18,12 +20,7 @@ import { keepEffects, keepEffectsOfRemoval } from "./keep-effects.ts";
 import { ownerEffects } from "./owner-effects.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 import { type Effects, timeEffects, timesOfRemoval } from "./time-effects.ts";
-import {
-  strandedRun,
-  strandedRunOfRemoved,
-  unplaceableJobs,
-  unusableMachines,
-} from "./unplaceable-jobs.ts";
+import { placementEffects, strandedRun, strandedRunOfRemoved } from "./unplaceable-jobs.ts";
 import { waitingEffects } from "./waiting-effects.ts";
 
 type Request = {
@@ -33,15 +30,17 @@ type Request = {
   readonly now: UnixMillis;
   /** For a dry run: the schedules that are put or removed first. */
   readonly planned: ReadonlySet<string>;
+  /** The jobs of the command, if the caller has decoded them. */
+  readonly specs?: readonly NamedSpec[];
 };
 
 /** What a command does to runs. A dry run and the change itself both call it (ADR-0083). */
 export function editEffects(view: ClusterView, request: Request): Required<Effects> {
   const { body, principal, now, planned } = request;
+  const mayLimitMemory = request.specs?.some(({ spec }) => specifiesLimit(spec, "memory")) ?? true;
   const unplaceable = [
-    ...unplaceableJobs(view, body, principal),
-    ...unusableMachines(view, body, principal),
-    ...unlimitedMemory(view, body, principal),
+    ...placementEffects(view, body, principal),
+    ...(mayLimitMemory ? unlimitedMemory(view, body, principal) : []),
   ];
   const before = view.records(SCHEDULE).get(body.name);
   const wanted = { ...body.order, id: body.name, principal };

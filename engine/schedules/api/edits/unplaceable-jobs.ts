@@ -14,15 +14,34 @@ import type { PutSchedule } from "../../state/put-schedule.ts";
 import { removedHistory } from "../../state/runs/run-history.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 
-/** The jobs that no present node could run even if it were idle, grouped by the reason. */
-export function unplaceableJobs(
+/** The jobs of a command, as the scheduler will see them. */
+type Demands = {
+  readonly principal: string;
+  readonly jobs: readonly { readonly name: string; readonly demand: Demand }[];
+};
+
+/** Warns of the jobs that cannot run at all, or not on each of their machines. */
+export function placementEffects(
   view: ClusterView,
-  { name: schedule, order }: PutSchedule,
+  put: PutSchedule,
   principal: string,
 ): readonly RunEffect[] {
+  const jobs = put.order.jobs.map(({ name, spec }) => ({
+    name,
+    demand: readDemand(spec, principal),
+  }));
+  const demands = { principal, jobs };
+  return [...unplaceableJobs(view, put, demands), ...unusableMachines(view, put, demands)];
+}
+
+/** The jobs that no present node could run even if it were idle, grouped by the reason. */
+function unplaceableJobs(
+  view: ClusterView,
+  { name: schedule, order }: PutSchedule,
+  { principal, jobs: all }: Demands,
+): readonly RunEffect[] {
   const unmet = idleNodes(view).unmet;
-  const lacks = order.jobs.flatMap(({ name, spec }) => {
-    const demand = readDemand(spec, principal);
+  const lacks = all.flatMap(({ name, demand }) => {
     return lacksOf(demand, unmet).map((lack) => {
       const nodes = [...view.commonNodes.values(), ...workersOf(view, principal)];
       const remedy = missingWorker(nodes, demand.requirements);
@@ -45,14 +64,13 @@ export function unplaceableJobs(
 }
 
 /** The listed machines that could not run a job. Otherwise only a failover would reveal them. */
-export function unusableMachines(
+function unusableMachines(
   view: ClusterView,
   { name: schedule, order }: PutSchedule,
-  principal: string,
+  { jobs }: Demands,
 ): readonly RunEffect[] {
   const known = new Map<string, IdleNodes>();
-  const sentences = order.jobs.flatMap(({ spec }) => {
-    const demand = readDemand(spec, principal);
+  const sentences = jobs.flatMap(({ demand }) => {
     return (demand.requirements.machines?.names ?? []).flatMap((machine) => {
       const nodes = known.getOrInsertComputed(machine, () =>
         idleNodes(view, ({ labels }) => machineName(labels) === machine),

@@ -16,6 +16,8 @@ import { type Edit, effectOn } from "./run-effect.ts";
 export function waitingEffects(edit: Edit): readonly RunEffect[] {
   const { view, before, after } = edit;
   const [added, removed] = [needsOnlyOf(after, before), needsOnlyOf(before, after)];
+  const hasWaiting = before.waiting.length > 0 || (before.blocked ?? []).length > 0;
+  if (!hasWaiting) return added.flatMap((name) => skippedUntilFirstRun(edit, name));
   const isResumed = before.paused && !after.paused;
   const reviewed = added.length + removed.length > 0 || isResumed ? (before.blocked ?? []) : [];
   const byKind = Object.groupBy(reviewed, (run) => presentStatus(view, after, run).kind);
