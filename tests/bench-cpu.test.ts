@@ -20,20 +20,23 @@ for await (const line of console) {
 }
 removeOwnCgroup(key, "/sys/fs/cgroup");`;
 
-test.skipIf(isMissing("root"))("a cluster's CPU time includes a task that nobody waited for", async () => {
-  await using agent = Bun.spawn(["cat"], { stdin: "pipe" });
-  await using host = Bun.spawn([process.execPath, "-e", HOST], { stdin: "pipe" });
-  const cluster = { nodes: [{ id: "n1", agent: agent.pid, host: host.pid }] };
-  const lines = host.stdout.getReader();
-  await lines.read();
-  const before = treeCpuMillis(cluster);
+test.skipIf(isMissing("root"))(
+  "a cluster's CPU time includes a task that nobody waited for",
+  async () => {
+    await using agent = Bun.spawn(["cat"], { stdin: "pipe" });
+    await using host = Bun.spawn([process.execPath, "-e", HOST], { stdin: "pipe" });
+    const cluster = { nodes: [{ id: "n1", agent: agent.pid, host: host.pid }] };
+    const lines = host.stdout.getReader();
+    await lines.read();
+    const before = treeCpuMillis(cluster);
 
-  await host.stdin.write(`${TASK}\n`);
-  await host.stdin.flush();
-  await lines.read();
-  const after = treeCpuMillis(cluster);
-  await host.stdin.end();
-  await host.exited;
+    await host.stdin.write(`${TASK}\n`);
+    await host.stdin.flush();
+    await lines.read();
+    const after = treeCpuMillis(cluster);
+    await host.stdin.end();
+    await host.exited;
 
-  expect(after - before).toBeGreaterThanOrEqual(TASK_MILLIS);
-});
+    expect(after - before).toBeGreaterThanOrEqual(TASK_MILLIS);
+  },
+);

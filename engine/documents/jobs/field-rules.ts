@@ -17,7 +17,12 @@ const TIB = 1_024 ** 4;
 /** Rows of one shape, which the runtime reads much faster than the fields themselves. */
 const ROWS = ALL_FIELDS.filter(
   ({ field }) => isNumeric(field) || ["text", "list", "exit-codes"].includes(field.type),
-).map((entry) => ({ entry, key: entry.key, isNested: entry.group !== null, unset: entry.field.default }));
+).map((entry) => ({
+  entry,
+  key: entry.key,
+  isNested: entry.group !== null,
+  unset: entry.field.default,
+}));
 
 /** Checks the ranges, lengths and formats that the table of job fields declares. */
 export function checkFields(spec: JobSpec): SpecError | null {

@@ -31,7 +31,22 @@ schedules:
 `;
 
 const SCALARS = [
-  ...["a", "a b", "a  b", "a:b", "a#b", "a #b", "a: b", "a:", "a - b", "a, b", "a]", "a{b}", "é", "aé"],
+  ...[
+    "a",
+    "a b",
+    "a  b",
+    "a:b",
+    "a#b",
+    "a #b",
+    "a: b",
+    "a:",
+    "a - b",
+    "a, b",
+    "a]",
+    "a{b}",
+    "é",
+    "aé",
+  ],
   ...["1", "-1", "+1", "-0", "007", "1.", ".5", "3.10", "1e3", "1E-3", "1e", "0x1f", "0o7", "1_0"],
   ...["123456789012345678901234567890", ".inf", "-.INF", ".nan", ".", "...", "---", "--a", "-a"],
   ...["true", "True", "tRUE", "FALSE", "null", "NULL", "nuLL", "~", "~a", "yes", "$a", "/a", "(a"],
@@ -39,7 +54,16 @@ const SCALARS = [
   ...["*a", "&a b", "!a", "? a", "- a", "-", "|", ">", "%a", "@a", "`a", "“a”", "a\u00a0", ""],
 ];
 const KEYS = ["a", "b", "c", "d-e", "f.g/h", "1.10", "2", "null", "true", "__proto__", "toString"];
-const INSERTS = [..." \n\t\r:#-,[]{}'\"|>&*?\\a", "\n ", " #", ": ", "- ", "\n---\n", "\n \n", "\n#\n"];
+const INSERTS = [
+  ..." \n\t\r:#-,[]{}'\"|>&*?\\a",
+  "\n ",
+  " #",
+  ": ",
+  "- ",
+  "\n---\n",
+  "\n \n",
+  "\n#\n",
+];
 
 const scalar = fc.constantFrom(...SCALARS);
 const key = fc.constantFrom(...KEYS);
@@ -64,17 +88,30 @@ function block(depth: number): fc.Arbitrary<string> {
   const line = joined(inline(2), ending);
   const literal = fc
     .tuple(fc.constantFrom("|", "|-", "|+"), few(joined(space, scalar)), space, ending)
-    .map(([header, lines, margin, end]) => ` ${header}\n${indented(lines.join("\n"), margin)}${end}`);
+    .map(
+      ([header, lines, margin, end]) => ` ${header}\n${indented(lines.join("\n"), margin)}${end}`,
+    );
   const values = [line.map((text) => ` ${text}`), literal];
   if (depth > 0) {
-    const item = fc.oneof(line, block(depth - 1)).map((text) => `-${indented(text, "  ").slice(1)}`);
-    const inner = fc.oneof(block(depth - 1), few(item).map((items) => items.join("\n")));
-    values.push(fc.tuple(ending, inner, space).map(([end, text, margin]) => `${end}\n${indented(text, margin)}`));
+    const item = fc
+      .oneof(line, block(depth - 1))
+      .map((text) => `-${indented(text, "  ").slice(1)}`);
+    const inner = fc.oneof(
+      block(depth - 1),
+      few(item).map((items) => items.join("\n")),
+    );
+    values.push(
+      fc
+        .tuple(ending, inner, space)
+        .map(([end, text, margin]) => `${end}\n${indented(text, margin)}`),
+    );
   }
   return few(joined(key, fc.constant(":"), fc.oneof(...values))).map((pairs) => pairs.join("\n"));
 }
 
-const edits = fc.array(fc.tuple(fc.nat(), fc.nat(2), fc.constantFrom("", ...INSERTS)), { maxLength: 2 });
+const edits = fc.array(fc.tuple(fc.nat(), fc.nat(2), fc.constantFrom("", ...INSERTS)), {
+  maxLength: 2,
+});
 
 const edited = (texts: fc.Arbitrary<string>): fc.Arbitrary<string> =>
   fc.tuple(texts, edits).map(([original, all]) =>
@@ -98,7 +135,9 @@ function compare(text: string): boolean {
   const simple = readSimpleYaml(text);
   if (simple === null) return false;
   const full = readYaml(text);
-  expect(full.ok ? outline(full.value, full.value.value) : full.error).toEqual(outline(simple, simple.value));
+  expect(full.ok ? outline(full.value, full.value.value) : full.error).toEqual(
+    outline(simple, simple.value),
+  );
   expect(readJson(text)).toBeNull();
   return true;
 }
@@ -124,7 +163,10 @@ test.each([
 });
 
 test.each([
-  ["a mapping", (levels: number) => Array.from({ length: levels }, (_, at) => `${" ".repeat(at)}a:\n`).join("")],
+  [
+    "a mapping",
+    (levels: number) => Array.from({ length: levels }, (_, at) => `${" ".repeat(at)}a:\n`).join(""),
+  ],
   ["a list", (levels: number) => `a: ${"[".repeat(levels)}${"]".repeat(levels)}`],
 ])("leaves %s that is nested too deep to the yaml package", (_, nested) => {
   const levels = [29, 30, 31, 32, 33, 5_000];

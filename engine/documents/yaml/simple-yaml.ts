@@ -1,9 +1,4 @@
-import {
-  DEPTH_MAX,
-  lineAt,
-  type SpecDocument,
-  YAML_TOKENS_MAX,
-} from "../document-error.ts";
+import { DEPTH_MAX, lineAt, type SpecDocument, YAML_TOKENS_MAX } from "../document-error.ts";
 import { oddSpace } from "../odd-characters.ts";
 
 /** A value with its syntax. `offset` is that of its key, if it has one. */
@@ -143,6 +138,7 @@ class Reader {
   #inline(plain: RegExp, depth: number): Entry | null {
     const offset = this.#at;
     const first = this.#text[offset];
+    if (depth + 1 >= DEPTH_MAX) return null;
     if (first === "{" || first === "[") return this.#flow(first === "{", depth + 1);
     const isQuoted = first === '"' || first === "'";
     const token = isQuoted ? this.#take(QUOTED, 1) : this.#take(plain, 2);
@@ -152,13 +148,13 @@ class Reader {
   }
 
   #flow(isMapping: boolean, depth: number): Entry | null {
-    if (depth >= DEPTH_MAX) return null;
     const offset = this.#at;
     const inner = new Map<string, Entry>();
     this.#at += 1;
     this.#tokens += 2;
     this.#take(SPACES, 1);
-    while (this.#text[this.#at] !== (isMapping ? "}" : "]")) {
+    const closing = isMapping ? "}" : "]";
+    while (this.#text[this.#at] !== closing) {
       if (inner.size > 0 && this.#take(COMMA, 2) === null) return null;
       const key = isMapping ? this.#key(inner) : `${inner.size}`;
       this.#take(SPACES, 1);

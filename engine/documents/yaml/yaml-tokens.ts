@@ -1,6 +1,12 @@
 import { CST, Lexer } from "yaml";
 import { ok, type Result } from "../../lib/result.ts";
-import { DEPTH_MAX, type DocumentError, errorAt, TOO_DEEP, YAML_TOKENS_MAX } from "../document-error.ts";
+import {
+  DEPTH_MAX,
+  type DocumentError,
+  errorAt,
+  TOO_DEEP,
+  YAML_TOKENS_MAX,
+} from "../document-error.ts";
 import { quotedLine } from "../quoted-line.ts";
 
 /**

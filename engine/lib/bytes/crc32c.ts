@@ -15,7 +15,9 @@ const TABLE = createTable();
 export function crc32c(previous: number, bytes: Uint8Array): number {
   const isLong = bytes.length >= LONG_BYTES;
   let at = isLong ? bytes.length - (bytes.length % SLICES) : 0;
-  let crc = isLong ? ofWords(~previous, new DataView(bytes.buffer, bytes.byteOffset, at)) : ~previous;
+  let crc = isLong
+    ? ofWords(~previous, new DataView(bytes.buffer, bytes.byteOffset, at))
+    : ~previous;
   // Byte reads beyond the end cannot happen here: `?? 0` is for the compiler and costs nothing.
   for (const last = bytes.length - SLICES; at <= last; at += SLICES) {
     crc ^= byte(bytes, at) | (byte(bytes, at + 1) << 8);

@@ -20,7 +20,7 @@ export function preserveJobFields(
 ): Result<ScheduleDefinition, NlError> {
   if (clientLevel >= FEATURE_LEVEL) return ok(message);
   const unknown = NEWER_FIELDS.filter(({ field }) => (field.level ?? 0) > clientLevel);
-  const stored = unknown.length === 0 ? [] : scheduledSpecs(known?.jobs ?? []);
+  const stored = scheduledSpecs(known?.jobs ?? []);
   let { jobs } = message;
   for (const entry of unknown) {
     if (jobs.some(({ spec }) => spec && isSet({ ...spec }, entry))) continue;
