@@ -149,10 +149,10 @@ test("reads the usual forms of a file as the yaml package does", () => {
 test.each([
   ["generated", edited(joined(block(2), fc.constantFrom("\n", "\n", "")))],
   ["edited", edited(fc.constant(USUAL))],
-])("each %s text is read as the yaml package reads it, or left to it", (_, texts) => {
+])("each %s text is read as the yaml package reads it, or left to it", async (_, texts) => {
   let simpleCount = 0;
 
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       if (compare(text)) simpleCount += 1;
     }),
@@ -183,7 +183,7 @@ test("leaves a text with too many tokens to the yaml package", async () => {
     (text) => `-${indented(text.trimStart(), "  ").slice(1)}\n`,
   );
 
-  fc.assert(
+  await fc.assert(
     fc.property(oneItem, (item) => {
       fc.pre(readSimpleYaml(`a:\n${item}${item}`) !== null);
       const count = (copies: number) => [...new Lexer().lex(`a:\n${item.repeat(copies)}`)].length;
