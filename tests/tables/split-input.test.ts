@@ -1,5 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import { readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { splitLines } from "../../cmd/cli/input/read-lines.ts";
@@ -22,6 +23,8 @@ import { readLogs } from "../../engine/rest-client/logs.ts";
 import type { Servers } from "../../engine/rest-client/servers.ts";
 import { PullProgress } from "../../engine/task-host/drivers/docker/progress.ts";
 import { LineSplitter } from "../../engine/ui/view/logs/line-splitter.ts";
+import { type ProbedDriver, runProbeJob } from "../../engine/task-host/drivers/probe-job.ts";
+import type { TaskExit } from "../../engine/task-host/drivers/task-driver.ts";
 import { ArtifactPiece, Job, OutputChunk } from "../../proto/gen/nl/v1/jobs.ts";
 import { ROOT, repositoryFiles } from "../../scripts/testing/repository.ts";
 import { loadDashboard } from "./render-page.ts";
@@ -50,8 +53,16 @@ async function expectLines(read: Reader, bytes: Uint8Array): Promise<void> {
 
 const linesIn = (text: string): readonly string[] => text.trimEnd().split(/\r?\n/);
 
-const bodyOf = (chunks: readonly Uint8Array[]): Request =>
-  new Request("http://localhost", { method: "POST", body: Readable.from(chunks) });
+/** A real request would join the chunks of its body. */
+function bodyOf(chunks: readonly Uint8Array[]): Request {
+  const body = new ReadableStream<Uint8Array>({
+    start(controller) {
+      for (const chunk of chunks) controller.enqueue(chunk);
+      controller.close();
+    },
+  });
+  return { body } as Request;
+}
 
 /** The readers of files and requests, by the file that decodes. They accept each encoding. */
 const INPUT_READERS: Readonly<Record<string, Reader>> = {
@@ -167,6 +178,19 @@ const OTHER_READERS: Readonly<Record<string, readonly [string, Reader]>> = {
       return (await Array.fromAsync(readEvents<string[]>(serving(chunks), source))).flat();
     },
   ],
+  "engine/task-host/drivers/probe-job.ts": [
+    LINES.join("|"),
+    async (chunks) => {
+      const start: ProbedDriver["start"] = async ({ onOutput }) => {
+        for (const chunk of chunks) await onOutput("stderr", chunk);
+        const exit = { exitCode: 1, lostDetail: "" } as TaskExit;
+        return ok({ exited: Promise.resolve(exit), kill: async () => {} });
+      };
+      const driver = { hasMounts: false, start, remove: async () => {} };
+      const outcome = await runProbeJob(driver, tmpdir(), new AbortController().signal);
+      return /\((.*)\)/.exec("detail" in outcome ? outcome.detail : "")?.[1]?.split("|") ?? [];
+    },
+  ],
   "engine/task-host/drivers/docker/progress.ts": [
     `${JSON.stringify({ error: LINES.join("\n") })}\n`,
     async (chunks) => {
@@ -197,7 +221,7 @@ test.each(Object.entries(OTHER_READERS))(
 test("each file that decodes a stream chunk by chunk has a reader here", () => {
   // `setEncoding` and `TextDecoderStream` hand a whole stream to the runtime, and need none.
   const decodes =
-    /new (Stream|String)Decoder\(|decode\(.*stream: true|\b(chunk|bytes)\)?\.toString\(\)\)?;?$/m;
+    /new (Stream|String)Decoder\(|decode\(.*stream: true|\b(chunk|bytes|data)\)?\.toString\(\)\)?;?$/m;
   const isSource = /^(cmd|engine|tui)\/(?!.*(\.test\.|testing\/|lib\/text\/)).*\.tsx?$/;
   const tested = { ...INPUT_READERS, ...OUTPUT_READERS, ...OTHER_READERS };
 
