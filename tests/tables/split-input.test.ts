@@ -22,9 +22,9 @@ import { readEvents } from "../../engine/rest-client/events.ts";
 import { readLogs } from "../../engine/rest-client/logs.ts";
 import type { Servers } from "../../engine/rest-client/servers.ts";
 import { PullProgress } from "../../engine/task-host/drivers/docker/progress.ts";
-import { LineSplitter } from "../../engine/ui/view/logs/line-splitter.ts";
 import { type ProbedDriver, runProbeJob } from "../../engine/task-host/drivers/probe-job.ts";
 import type { TaskExit } from "../../engine/task-host/drivers/task-driver.ts";
+import { LineSplitter } from "../../engine/ui/view/logs/line-splitter.ts";
 import { ArtifactPiece, Job, OutputChunk } from "../../proto/gen/nl/v1/jobs.ts";
 import { ROOT, repositoryFiles } from "../../scripts/testing/repository.ts";
 import { loadDashboard } from "./render-page.ts";
@@ -184,7 +184,7 @@ const OTHER_READERS: Readonly<Record<string, readonly [string, Reader]>> = {
       const start: ProbedDriver["start"] = async ({ onOutput }) => {
         for (const chunk of chunks) await onOutput("stderr", chunk);
         const exit = { exitCode: 1, lostDetail: "" } as TaskExit;
-        return ok({ exited: Promise.resolve(exit), kill: async () => {} });
+        return ok({ exited: Promise.resolve(exit), kill: async () => true });
       };
       const driver = { hasMounts: false, start, remove: async () => {} };
       const outcome = await runProbeJob(driver, tmpdir(), new AbortController().signal);

@@ -317,6 +317,7 @@ test.each<[string, object, Answers, object]>([
   ],
   ["POST /api/jobs", {}, {}, failure("command", 400)],
   ["POST /api/jobs", { command: "a".repeat(20_000) }, {}, failure("larger than", 413)],
+  [`DELETE /api/jobs/${UUID}`, {}, {}, { success: true }],
   [`DELETE /api/jobs/${UUID}`, {}, { cancelJob: "already_over" }, { status: 400 }],
   [`DELETE /api/jobs/${UUID}`, {}, { cancelJob: "not_found" }, { status: 404 }],
 ])("%s answers as its clients expect, case %#", async (line, request, answers, expected) => {
