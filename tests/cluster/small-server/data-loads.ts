@@ -43,6 +43,26 @@ export const DATA_LOADS = {
     await server.nl("rm", "--yes", printer, writer);
   },
 
+  async "stalled readers of nl's own client"(server) {
+    const sizeBytes = 30 * MIB;
+    const jobId = await run(server, { run: `head -c ${sizeBytes} /dev/zero` });
+    // Only output that has reached the store needs a turn.
+    await Bun.sleep(5_000);
+    const signal = AbortSignal.timeout(LIMIT_MILLIS);
+    const open = () => server.cluster.client().readOutput({ jobId }, signal)[Symbol.asyncIterator]();
+    const oldest = open();
+    let next = await oldest.next();
+    await Bun.sleep(2_000);
+
+    // The last of them starts only when the oldest has been cut off.
+    await Promise.all(Array.from({ length: 32 }, () => open().next()));
+
+    let readBytes = 0;
+    for (; next.done !== true; next = await oldest.next())
+      readBytes += next.value.ok ? next.value.value.data.length : Number.NaN;
+    expect(readBytes).toBe(sizeBytes);
+  },
+
   async uploads(server) {
     const directory = server.lab.path("upload");
     mkdirSync(directory);
