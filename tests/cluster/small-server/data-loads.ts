@@ -49,7 +49,8 @@ export const DATA_LOADS = {
     // Only output that has reached the store needs a turn.
     await Bun.sleep(5_000);
     const signal = AbortSignal.timeout(LIMIT_MILLIS);
-    const open = () => server.cluster.client().readOutput({ jobId }, signal)[Symbol.asyncIterator]();
+    const open = () =>
+      server.cluster.client().readOutput({ jobId }, signal)[Symbol.asyncIterator]();
     const oldest = open();
     let next = await oldest.next();
     await Bun.sleep(2_000);
