@@ -17,6 +17,7 @@ export const userRm = command({
     const remove = () => client.removeUser(name).then(orFail);
     await reportFormerMembers({ client, world }, (member) => member === name, remove);
     world.err(`removed ${name}, whose certificates, tokens and invitations no longer work\n`);
+    world.err(`their running and waiting jobs continue: nl ps --owner ${name}\n`);
     reportRemovedWorkers(workers, world);
     // The removal has succeeded, even if the caller has just removed their own access.
     const listed = await client.listSchedules();
