@@ -11,7 +11,12 @@ import { Site } from "./machines/site.ts";
 const NEW_BOOT = `cat /proc/sys/kernel/random/uuid >/run/boot-id
   mount --bind /run/boot-id /proc/sys/kernel/random/boot_id`;
 
-describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("a cloned host", () => {
+const DATA = "~/.local/share/nl/dev";
+const BACKUP = "nl.age --passphrase-file passphrase";
+
+const isUnable = isMissing("root", "ip", "nft", "ssh", "sshd");
+
+describe.skipIf(isUnable)("a cloned host", () => {
   let lab: Lab;
   let site: Site;
 
@@ -64,5 +69,53 @@ describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("a cloned host", 
     await site.type("desk", "nl cluster add --driver plain clone");
 
     expect((await nodes()).map(({ liveness }) => liveness)).toEqual(["alive", "alive", "alive"]);
+  });
+});
+
+// The hosts have the old servers n2 and n3. The restored cluster has its own nodes of these names.
+describe.skipIf(isUnable)("a host from before a restore", () => {
+  let lab: Lab;
+  let site: Site;
+
+  const nodes = async (): Promise<readonly string[]> =>
+    (await site.type("desk", "nl node ls -q")).stdout.trim().split("\n").sort();
+
+  beforeAll(async () => {
+    lab = new Lab();
+    site = await Site.create(lab, { desk: "none", a: "none", b: "none" });
+    await site.type("desk", `nl up --nodes 1 --listen ${site.host("desk").address}`);
+    for (const host of ["a", "b"])
+      await site.type("desk", `nl cluster add --server --label disk=ssd ${host}`);
+    await site.type("desk", `echo only for this test >passphrase; nl snapshot save ${BACKUP}`);
+    for (const host of ["a", "b"]) await site.type(host, "nl node stop");
+    await site.type("desk", `nl down && rm -r ${DATA}`);
+    await site.type("desk", `nl snapshot restore ${BACKUP} --dir ${DATA} && nl up`);
+  });
+  afterAll(() => lab.close());
+
+  test("nl cluster upgrade does not start the old server of a host", async () => {
+    const { code, output } = await site.attempt("desk", "nl cluster upgrade a");
+
+    expect(output).toContain("contains a former node");
+    expect(code).not.toBe(0);
+  });
+
+  test("nl cluster remove leaves the new node of that name", async () => {
+    await site.type("desk", "nl cluster remove b --yes");
+
+    expect(await nodes()).toEqual(["n1", "n2", "n3"]);
+  });
+
+  test("nl cluster add replaces the old server, and names the flags that it keeps", async () => {
+    const { output } = await site.type("desk", "nl cluster add --server a");
+
+    expect(await nodes()).toEqual(["n1", "n2", "n3", "n4"]);
+    expect(output).toMatch(/keeps the flags of the former node: .*--label disk=ssd/);
+  });
+
+  test("repeating nl cluster add keeps the new server", async () => {
+    await site.type("desk", "nl cluster add --server a");
+
+    expect(await nodes()).toEqual(["n1", "n2", "n3", "n4"]);
   });
 });

@@ -2,8 +2,9 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { memberOf } from "./member-of.ts";
 import { readNodeBinary, requireSystem } from "./node-binary.ts";
-import { replacedSettings } from "./replaced-settings.ts";
+import { keptSettings, replacedSettings } from "./replaced-settings.ts";
 import { checkDestination } from "./ssh-session.ts";
 import { Turns } from "./turns.ts";
 
@@ -82,6 +83,24 @@ test("names the saved settings that new flags replace or remove", () => {
     "replaces the saved --label disk=ssd --label zone=a with --label rack=2",
     "removes the saved --driver process",
   ]);
+});
+
+test("names the flags that a new node takes over from a former one", () => {
+  const saved = { allow: ["host-network"], slots: "2", label: ["a=b"], roles: "worker" };
+
+  expect(keptSettings(saved, { slots: "4", label: "" })).toContain("node: --allow host-network;");
+  expect(keptSettings({ roles: "worker" }, {})).toBe("");
+});
+
+test.each([
+  ["the same store", { storeId: "new" }, "new", true],
+  ["a name that a restored cluster has assigned again", { storeId: "old" }, "new", false],
+  ["a member that has never started", { storeId: "new" }, "", true],
+  ["a host that reports no store", {}, "new", true],
+])("matches the node of a host with a member: %s", (_, found, storeId, isMember) => {
+  const members = [{ nodeId: "n2", storeId }];
+
+  expect(memberOf({ nodeId: "n2", ...found }, members) !== undefined).toBe(isMember);
 });
 
 test("a turn starts when an earlier one has ended, even with an error", async () => {

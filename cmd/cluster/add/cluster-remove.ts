@@ -11,6 +11,7 @@ import { withClient } from "../../connection/with-client.ts";
 import { awaitLeave, DEADLINE_ARG, leaveDeadline, startLeave } from "../cluster-leave.ts";
 import { reportedLevel } from "./binary-level.ts";
 import { HostProgress } from "./host-progress.ts";
+import { memberOf } from "./member-of.ts";
 import { type FoundNode, KEEPALIVE_MILLIS, type Replies } from "./messages.ts";
 import { greetHost, requireSsh, sendBinary } from "./open-host.ts";
 import { rejectCopy } from "./reject-copy.ts";
@@ -89,10 +90,11 @@ class HostRemoval {
     const dir = args.dir ?? null;
     await session.send("find", { flags: dir === null ? {} : { dir } });
     const found = await session.receive("inspected");
-    const { nodeId } = requireOwnNode(found, clusterId);
-    await rejectCopy(this.#client, found);
+    const node = requireOwnNode(found, clusterId);
+    const { nodeId } = node;
     const { members } = orFail(await this.#client.listMembers());
-    if (members.some((member) => member.nodeId === nodeId)) {
+    if (memberOf(node, members) !== undefined) {
+      await rejectCopy(this.#client, found);
       const leaving = { ...this.#context, client: this.#client, nodeId, limit };
       const keepalive = setInterval(() => void session.send("wait", {}), KEEPALIVE_MILLIS);
       try {

@@ -12,6 +12,7 @@ import { type HostResult, stepError } from "../rolling/roll.ts";
 import { reportedLevel, requireLevel } from "./binary-level.ts";
 import { copySettings } from "./copy-settings.ts";
 import { readCaller } from "./default-account.ts";
+import { memberOf } from "./member-of.ts";
 import type { FoundNode, HostObstacle, NodeFlags, Replies } from "./messages.ts";
 import { type NodeBinary, requireSystem } from "./node-binary.ts";
 import { greetHost, sendBinary } from "./open-host.ts";
@@ -170,7 +171,7 @@ export class HostAddition {
     requireLevel(reportedLevel(ready), this.#plan.featureLevel);
   }
 
-  /** Null if the host has no node, or one that the cluster has removed. */
+  /** Null if the host has no node, or one that is no longer a member. */
   async #existingMember({ node, directory }: Replies["inspected"]): Promise<Member | null> {
     if (node === null) return null;
     const { client, flags, isServer } = this.#plan;
@@ -180,7 +181,7 @@ export class HostAddition {
     if (clusterId !== this.#plan.clusterId) {
       throw reject(`of another cluster (${clusterId})`, "use another directory: --dir DIR");
     }
-    const member = orFail(await client.listMembers()).members.find((one) => one.nodeId === nodeId);
+    const member = memberOf(node, orFail(await client.listMembers()).members);
     if (member === undefined) return null;
     const replace = `to replace it, first run: nl cluster leave ${nodeId}`;
     if (member.seat === "leaving") throw reject("which is leaving", "try again when it has left");

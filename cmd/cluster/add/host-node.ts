@@ -38,7 +38,7 @@ import { NodeService, UNSUPERVISED, WITH_CRON } from "./node-service.ts";
 import { PreviousBinary } from "./previous-binary.ts";
 import { rebootMachine } from "./reboot-machine.ts";
 import { copyFailure } from "./reject-copy.ts";
-import { replacedSettings } from "./replaced-settings.ts";
+import { keptSettings, replacedSettings } from "./replaced-settings.ts";
 
 type HostOptions = { readonly world: World; readonly isPersonal?: boolean };
 
@@ -104,7 +104,7 @@ export class HostNode {
       );
     }
     if (!existsSync(this.directory) || readdirSync(this.directory).length === 0) return null;
-    const { clusterId, nodeId } = orFail(directoryOwner(this.directory));
+    const { clusterId, nodeId, storeId } = orFail(directoryOwner(this.directory));
     // A change or removal would affect the original. `nl worker` handles its copies itself.
     const isCommonWorker = isWorkerOnly(this.directory) && personalOwner(this.directory) === null;
     if (isCommonWorker && readSuperseded(this.directory) !== null) {
@@ -112,11 +112,17 @@ export class HostNode {
     }
     const isRunning = agentPid(dirname(this.directory), basename(this.directory)) !== null;
     const bootLabel = isRunning ? undefined : orNull(systemLabels)?.[BOOT_LABEL];
-    return { clusterId, nodeId, isManaged: installed !== null, ...(bootLabel && { bootLabel }) };
+    const isManaged = installed !== null;
+    return { clusterId, nodeId, storeId, isManaged, ...(bootLabel && { bootLabel }) };
   }
 
   replacedSettings(): readonly string[] {
     return replacedSettings(this.#savedFlags(), this.#flags());
+  }
+
+  /** What `join` would take over from a former node in the directory, as a sentence. */
+  keptSettings(): string {
+    return keptSettings(readInstallation(this.directory)?.flags ?? {}, this.#given);
   }
 
   isCurrent(servers?: Requests["start"]["servers"]): boolean {

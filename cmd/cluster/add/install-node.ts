@@ -79,10 +79,12 @@ async function install(
   if (request?.kind === "start") reply("started", await node.start(request));
   if (request?.kind !== "join") return false;
   const offered = request.caller && (await node.offerAccount(request.caller));
+  const warning = node.keptSettings();
   const nodeId = await node.join(request, (rpcAddress) => reply("joining", { rpcAddress }));
   let isStarted = false;
   try {
-    const start = reply("joined", { nodeId, ...offered }) ? await serveChanges(node, next) : null;
+    const isConnected = reply("joined", { nodeId, warning, ...offered });
+    const start = isConnected ? await serveChanges(node, next) : null;
     isStarted = start?.kind === "start" && reply("started", await node.start(start));
     return isStarted;
   } finally {

@@ -115,6 +115,8 @@ export type Replies = {
 export type FoundNode = {
   readonly clusterId: string;
   readonly nodeId: string;
+  /** The nl of 1.6.0 does not report it. */
+  readonly storeId?: string;
   /** `nl cluster add` installed it, so its settings are known. */
   readonly isManaged: boolean;
   /** Otherwise: whether it can be adopted. The settings of a stopped node are unknown. */

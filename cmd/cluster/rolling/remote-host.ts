@@ -1,8 +1,9 @@
 import type { Client } from "../../../engine/client/client.ts";
 import { pause } from "../../../engine/client/pause.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
-import { asFailure, NlFailure, nlFailure } from "../../cli/nl-failure.ts";
+import { asFailure, NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { reportedLevel, requireLevel } from "../add/binary-level.ts";
+import { memberOf } from "../add/member-of.ts";
 import { KEEPALIVE_MILLIS, type NodeFlags, type Replies, type Requests } from "../add/messages.ts";
 import type { NodeBinary } from "../add/node-binary.ts";
 import { oldHostDirectories } from "../add/open-host.ts";
@@ -63,6 +64,12 @@ export class RemoteHost implements RollingHost {
   async prepare(): Promise<void> {
     const { binary, client, featureLevel, progress, world } = this.#change;
     const open = await this.#connect(world.interrupted);
+    const { members } = orFail(await client.listMembers());
+    if (open.node === null || memberOf(open.node, members) === undefined) {
+      const problem = `${this.directory} contains a former node, whose name ${this.nodeId} is used again`;
+      const hint = "to add this machine, move the directory away and run nl cluster add";
+      throw nlFailure("wrong_state", problem, hint);
+    }
     await rejectCopy(client, open);
     if (binary !== null) requireLevel(reportedLevel(open), featureLevel);
     for (const change of open.replaced ?? []) progress.warn(this.name, `this ${change}`);
