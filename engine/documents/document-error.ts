@@ -33,8 +33,6 @@ export const writtenUnder =
     written([...base, ...path]);
 
 export const DOCUMENT_BYTES_MAX = 256 * 1024;
-/** Composing many tokens is slow, and would block the node that receives the document. */
-export const YAML_TOKENS_MAX = 40_000;
 export const DEPTH_MAX = 32;
 export const TOO_DEEP = `is nested deeper than ${DEPTH_MAX} levels`;
 

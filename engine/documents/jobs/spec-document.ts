@@ -1,4 +1,4 @@
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, type Result } from "../../lib/result.ts";
 import {
   DOCUMENT_BYTES_MAX,
   type DocumentError,
@@ -6,19 +6,16 @@ import {
   type SpecDocument,
 } from "../document-error.ts";
 import { readJson } from "../json-document.ts";
-import { readSimpleYaml } from "../yaml/simple-yaml.ts";
 
 /**
- * Parses YAML or JSON text into values for `parseJobSpec`. The `yaml` package is loaded only if the
- * text is neither JSON nor simple YAML (ADR-0019, ADR-0234).
+ * Parses YAML or JSON text into values for `parseJobSpec`. The YAML parser is loaded only if the
+ * text is not JSON (ADR-0019).
  */
 export async function parseSpecDocument(
   text: string,
 ): Promise<Result<SpecDocument, DocumentError>> {
   const error = rejectText(text);
   if (error !== null) return err(error);
-  const simple = readSimpleYaml(text);
-  if (simple !== null) return ok(simple);
   const json = readJson(text);
   if (json !== null) return json;
   const { readYaml } = await import("../yaml/yaml-document.ts");

@@ -1,12 +1,6 @@
 import { CST, Lexer } from "yaml";
 import { ok, type Result } from "../../lib/result.ts";
-import {
-  DEPTH_MAX,
-  type DocumentError,
-  errorAt,
-  TOO_DEEP,
-  YAML_TOKENS_MAX,
-} from "../document-error.ts";
+import { DEPTH_MAX, type DocumentError, errorAt, TOO_DEEP } from "../document-error.ts";
 import { quotedLine } from "../quoted-line.ts";
 
 /**
@@ -23,7 +17,7 @@ export function checkTokens(text: string): Result<readonly string[], DocumentErr
     const offset = end;
     end += lengthOf(type, token);
     const at = { text, offset };
-    if (tokens.push(token) > YAML_TOKENS_MAX) return errorAt(at, TOO_LARGE);
+    if (tokens.push(token) > TOKENS_MAX) return errorAt(at, TOO_LARGE);
     if (isUnclosed(type, token)) return errorAt(at, "has an unterminated quote");
     const rejection = check.reject(type, offset);
     if (rejection === null) continue;
@@ -34,7 +28,9 @@ export function checkTokens(text: string): Result<readonly string[], DocumentErr
   return rejection === null ? ok(tokens) : errorAt({ text, ...rejection }, rejection.sentence);
 }
 
-const TOO_LARGE = `exceeds the size limit for YAML of ${YAML_TOKENS_MAX} tokens: split it, or use JSON`;
+/** Composing many tokens is slow, and would block the node that receives the document. */
+const TOKENS_MAX = 40_000;
+const TOO_LARGE = `exceeds the size limit for YAML of ${TOKENS_MAX} tokens: split it, or use JSON`;
 
 /** The lexer emits a scalar as a marker followed by its source text, which may itself look like a marker. */
 function typeOf(token: string, previous: TokenType): TokenType {

@@ -194,7 +194,11 @@ async function fromTemplate(
     return ownDefinition(context, caller, steps);
   }
   const message = `flow ${flow.name} was not started by a schedule or from a template`;
-  return failWith("invalid_argument", message, `to use a corrected file: nl flow rerun ${flow.id} --failed -f FILE`);
+  return failWith(
+    "invalid_argument",
+    message,
+    `to use a corrected file: nl flow rerun ${flow.id} --failed -f FILE`,
+  );
 }
 
 export const storedJobs = (view: ClusterView, { jobs }: Flow): readonly Job[] =>
