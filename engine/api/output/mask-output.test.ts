@@ -89,3 +89,16 @@ test("masks a string of a result however it is escaped", () => {
 
   expect(finder.maskJson(`{"a":"x${escaped}","b":"\\u0061"}`)).toBe('{"a":"x***","b":"\\u0061"}');
 });
+
+test.each([
+  ['{"user":"reporting","password":"sword\\"fish"}', 'reporting sword"fish', "reporting ***"],
+  ['{"private_key": "line-one\\nline-two"}', "line-two", "***"],
+  ["export DB_PASSWORD=swordfish\nHOST=database", "app:swordfish@database", "app:***@database"],
+  ["API_KEY='sword fish'", "sword fish", "***"],
+  ["Server=database;Pwd=swordfish;", "database swordfish", "database ***"],
+  ["postgres://reporting:sword%2Ffish@db/x", "sword%2Ffish sword/fish", "*** ***"],
+  ['{"token_uri":"https://example.com"}', "https://example.com", "https://example.com"],
+  ["PARTITION_KEY=customer\nPASSWORD=short", "customer short", "customer short"],
+])("masks the password in %j, and no other part of it", (secret, text, masked) => {
+  expect(new SecretFinder([Buffer.from(secret)]).maskText(text)).toBe(masked);
+});

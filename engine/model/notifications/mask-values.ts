@@ -1,4 +1,5 @@
-import { MASK, quotedForms } from "../secrets/secret-spellings.ts";
+import { passwordsIn } from "../secrets/passwords-in.ts";
+import { MASK, MASKED_BYTES_MIN, quotedForms } from "../secrets/secret-spellings.ts";
 import { WordMatcher } from "./word-matcher.ts";
 
 /** Replaces values in a text with `***`. */
@@ -15,9 +16,9 @@ const PART_LENGTH_MIN = 3;
  * mask takes time in proportion to the values, and using it in proportion to the text.
  */
 export function createMask(values: readonly string[]): Mask {
-  const lines = [
-    ...new Set(values.flatMap(significantLines).flatMap((line) => [line, ...quotedForms(line)])),
-  ];
+  const passwords = values.flatMap(passwordsIn).filter(({ length }) => length >= MASKED_BYTES_MIN);
+  const plain = [...values, ...passwords].flatMap(significantLines);
+  const lines = [...new Set(plain.flatMap((line) => [line, ...quotedForms(line)]))];
   const forward = new WordMatcher(lines);
   let backward: WordMatcher | undefined;
   return (text) => {

@@ -1,15 +1,19 @@
+import { passwordsIn } from "./passwords-in.ts";
+
 /** A shorter value would match too much other text. */
 export const MASKED_BYTES_MIN = 8;
 
 export const MASK = "***";
 
 /**
- * The texts that reveal a value, with one character for each byte: the value and each of its lines,
- * also as JSON and `set -x` quote them.
+ * The texts that reveal a value, with one character for each byte: the value, its passwords and
+ * each of their lines, also as JSON and `set -x` quote them.
  */
 export function secretSpellings(value: Uint8Array): readonly string[] {
   const whole = Buffer.from(value).toString("latin1");
-  const parts = [whole, ...whole.split(/[\r\n]/)]
+  const passwords = passwordsIn(Buffer.from(value).toString());
+  const parts = [whole, ...passwords.map((one) => Buffer.from(one).toString("latin1"))]
+    .flatMap((part) => [part, ...part.split(/[\r\n]/)])
     .map((part) => part.replace(/^[ \t\r\n]+|(?<![ \t\r\n])[ \t\r\n]+$/g, ""))
     .filter(isLong);
   const plain = new Set(parts.length > 0 ? parts : [whole].filter(isLong));
