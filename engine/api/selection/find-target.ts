@@ -1,3 +1,4 @@
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { GetRunResponse } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { cleanLine, clip } from "../../lib/text/clean-text.ts";
@@ -15,6 +16,7 @@ import { isOwner } from "../access/as-owner.ts";
 import { describeFlow, findFlowOrTombstone, namedFlow } from "../flows/flows.ts";
 import { resolveJob } from "../jobs/resolve-job.ts";
 import type { ViewCall } from "../operations/handler.ts";
+import { sharedFor } from "../pipeline/caller.ts";
 import { latestRunFilter } from "../reruns/latest-run-filter.ts";
 
 export type Selecting = ViewCall & {
@@ -76,7 +78,7 @@ function ofFlow(selecting: Selecting, flow: Flow, isByName: boolean): Found {
 
 /** A removed schedule keeps its name only while it has a run to show, and nothing newer takes it. */
 function bySchedule(selecting: Selecting, name: string): Found | undefined {
-  const { view } = selecting;
+  const { view, caller } = selecting;
   const schedule = view.records(SCHEDULE).get(name);
   const run = describeLatestRun(selecting, name);
   if (!run.ok) return schedule && ofSchedule(run);
@@ -86,10 +88,11 @@ function bySchedule(selecting: Selecting, name: string): Found | undefined {
     ...(selecting.named.get(name) ?? []).filter(({ scheduled }) => !scheduled),
     ...flowsWhere(view, (flow) => flow.name === name).filter((flow) => !flow.schedule),
   ];
-  const newer = newerNamesake(selecting, { submittedAt, principal }, others);
-  if (newer === undefined) return ofSchedule(run);
-  const hint = `use the id ${newer.id}, or --date last for the schedule`;
-  return schedule && ambiguous(`${name} is a schedule, and ${alsoNamed(view, newer)}`, hint);
+  const isShared = schedule && sharedFor(caller, JobsService.readOutput.path, schedule);
+  const rival = namesake(selecting, { submittedAt, principal, isShared: !!isShared }, others);
+  if (rival === undefined) return ofSchedule(run);
+  const hint = `use the id ${rival.id}, or --date last for the schedule`;
+  return schedule && ambiguous(`${name} is a schedule, and ${alsoNamed(view, rival)}`, hint);
 }
 
 function byFlowName(selecting: Selecting, name: string): Found | undefined {
@@ -98,24 +101,31 @@ function byFlowName(selecting: Selecting, name: string): Found | undefined {
   if (flow === undefined) return undefined;
   const isOutside = (job: Job): boolean => flowById(view, originalFlow(view, job))?.name !== name;
   const others = (named.get(name) ?? []).filter((job) => !job.scheduled && isOutside(job));
-  const newer = newerNamesake(selecting, flow, others);
-  if (newer === undefined) return ofFlow(selecting, flow, true);
-  const message = `${cleanLine(name)} is flow ${flow.id}, and ${alsoNamed(view, newer)}`;
+  const rival = namesake(selecting, flow, others);
+  if (rival === undefined) return ofFlow(selecting, flow, true);
+  const message = `${cleanLine(name)} is flow ${flow.id}, and ${alsoNamed(view, rival)}`;
   return ambiguous(message, "use one of these ids");
 }
 
-/** Only the caller and the owner can make a name ambiguous, or any user could disable it. */
-const newerNamesake = (
+/**
+ * Only the caller and the owner can make a name ambiguous, or any user could disable it. The run of
+ * a stranger does not replace the caller's earlier work, or any user could take its name.
+ */
+function namesake(
   { caller }: Selecting,
-  run: Omit<Submitted, "id">,
+  run: Omit<Submitted, "id"> & { readonly isShared?: boolean },
   others: readonly Submitted[],
-): Submitted | undefined =>
-  others.find(
-    (one) => one.submittedAt > run.submittedAt && (isOwner(caller, one) || mayAccess(one, run)),
+): Submitted | undefined {
+  const isForeign = !isOwner(caller, run) && !run.isShared;
+  return others.find((one) =>
+    one.submittedAt > run.submittedAt
+      ? isOwner(caller, one) || mayAccess(one, run)
+      : isForeign && isOwner(caller, one),
   );
+}
 
 const alsoNamed = (view: ClusterView, { id }: Submitted): string =>
-  `the newer ${flowById(view, id) ? "flow" : "job"} ${id} has that name too`;
+  `${flowById(view, id) ? "flow" : "job"} ${id} has that name too`;
 
 /**
  * The caller's jobs hide those of other users, and an unfinished job hides those that have
