@@ -70,6 +70,17 @@ test("nl user rm accepts a user who is only invited", async () => {
   expect((await nl("--context prod user rm dex")).err).toContain("removed dex");
 });
 
+test("nl user rm names the secrets that were shared with the user", async () => {
+  const admin = await cluster.client();
+  await nl("--context prod user invite eli");
+  for (const [name, users] of Object.entries({ lent: ["ann", "eli"], kept: ["ann"] }))
+    value(await admin.setSecret({ name, value: Buffer.from("x"), users }));
+
+  const { err } = await nl("--context prod user rm eli");
+
+  expect(err).toContain("rotate the secrets that were shared with them: lent\n");
+});
+
 test.each(["team set web --members ann", "user disable bea", "user rm bea", "team rm web"])(
   "nl %s names the secrets to rotate",
   async (line) => {

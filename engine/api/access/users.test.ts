@@ -88,6 +88,21 @@ describe("a user's record", () => {
     expect([await statusWith(before), await statusWith(after)]).toEqual([401, 200]);
   });
 
+  test("is removed from the secrets of other users, so the next of her name gets none", async () => {
+    const erin = await cluster.client({ user: "erin", role: "submitter" });
+    const data = Buffer.from("swordfish");
+    value(await admin.setSecret({ name: "lent", value: data, users: ["root", "erin", "finn"] }));
+    value(await erin.setSecret({ name: "hers", value: data, users: [] }));
+
+    value(await admin.removeUser("erin"));
+
+    const { secrets } = value(await admin.listSecrets());
+    expect(Object.fromEntries(secrets.map(({ name, users }) => [name, users]))).toEqual({
+      hers: ["erin"],
+      lent: ["root", "finn"],
+    });
+  });
+
   test("can lower a token's role, but never raise it", async () => {
     const client = await cluster.client({ user: "tom", role: "operator" });
     const options = { user: "", role: "viewer", lifetimeMillis: 0 };
