@@ -2,6 +2,7 @@ import { err, ok, type Result } from "../lib/result.ts";
 import { clip } from "../lib/text/clean-text.ts";
 import { localDate } from "../lib/time/local-time.ts";
 import type { JobId } from "../model/ids.ts";
+import { SENDMAIL } from "../model/notifications/account-mail.ts";
 import type { EndedJob, Subject } from "../model/notifications/notification-subject.ts";
 import { TO_COMMAND, urlSecretOf } from "../model/notifications/receiver.ts";
 import type {
@@ -44,7 +45,7 @@ export function buildMessage(
   contents: Contents,
   alreadyReported?: Message["alreadyReported"],
 ): Result<Message, string> {
-  const [{ target, subject }] = contents;
+  const [{ target, subject, principal }] = contents;
   const secrets = targetSecrets(view, contents[0]);
   if (!secrets.ok) return secrets;
   const subjects = contents.map((content) => withZoneOfRun(view, content.subject));
@@ -62,6 +63,7 @@ export function buildMessage(
       .flatMap((one) => (one.kind === "alert" ? dated(view, one) : []))
       .map((alert) => ({ ...alert, detail: schedules.alertDetail(view, alert) })),
     ...(nodes.length > 0 && { nodes }),
+    ...(target.to.startsWith(SENDMAIL) && { accountOf: principal }),
     ...(alreadyReported && { alreadyReported }),
   });
 }

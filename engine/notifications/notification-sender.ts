@@ -107,7 +107,7 @@ export class NotificationSender implements Notifier {
     settings: NotificationSettings,
   ): Promise<DeliveryError | null> {
     const { subject, text } = mailOf(await this.#report(message, settings));
-    const principal = message.jobs[0]?.by ?? "";
+    const principal = message.accountOf ?? "";
     const mail = { principal, subject, text: `${text}\n${ACCOUNT_FOOTER}\n` };
     const sent = await this.#options.mailOnNode(message.to.slice(SENDMAIL.length), mail);
     return sent.ok ? null : temporaryError(sent.error.message);

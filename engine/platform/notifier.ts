@@ -26,6 +26,8 @@ export type Message = Pick<Notify, "to" | "format" | "stderr" | "output"> & {
   readonly nodes?: readonly Dated<NodeAlert>[];
   /** Only in the summary of a storm of emails: the titles of the topics that had their own. */
   readonly alreadyReported?: readonly string[];
+  /** Only in an email to a Unix account: the principal whose account it is. */
+  readonly accountOf?: string;
   /** Only for a test: the time for which its caller waits. */
   readonly timeoutMillis?: number;
 };

@@ -88,6 +88,24 @@ test("each series of failures is mailed once", () => {
   );
 });
 
+test.each<[string, Partial<JobSpec>, readonly string[]]>([
+  ["no receiver", {}, [ACCOUNT]],
+  ["a receiver", notify(HOOK), [HOOK, HOOK]],
+  ["notify: none", notify("none"), []],
+  ["an empty MAILTO", { env: { MAILTO: "" } }, []],
+])("the rejected runs of a schedule with %s", (_, spec, targets) => {
+  const desk = new Desk([spec]);
+
+  for (const state of ["firing", "reminded"] as const) {
+    const { id: name, revision } = desk.schedule;
+    const changes = [{ kind: "refused", state, detail: "no secret", jobId: "" }] as const;
+    const review = { name, revision, reviewedIndex: 0, changes, deadline: undefined };
+    desk.run({ kind: "set-alerts", reviews: [review], seenIndex: 0 });
+  }
+
+  expect(desk.targets).toEqual(targets);
+});
+
 test("a flow that times out without an attempt is mailed once, and a cancellation is not", () => {
   const desk = new Desk(["a", "b", "c"].map((name) => ({ name, flowTimeoutMillis: 1_000 })));
   desk.fire(1);

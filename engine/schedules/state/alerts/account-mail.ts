@@ -29,9 +29,26 @@ export function claimAccountMail(applying: Applying, job: Job): Notify | undefin
   if (state.featureLevel < ACCOUNT_MAIL_LEVEL || !scheduled || !failsRun(state, job)) return;
   const schedule = state.records(SCHEDULE).get(scheduled.schedule);
   if (schedule?.createdIndex !== scheduled.createdIndex || schedule.principal !== principal) return;
-  const { isFailureMailed, failedRuns = [] } = healthOf(state, schedule.id, at);
+  const { failedRuns = [] } = healthOf(state, schedule.id, at);
   const isTolerated = failedRuns.length < (schedule.failingRuns ?? 0);
-  const node = isFailureMailed || isTolerated ? undefined : mailNode(state, schedule, run?.nodeId);
+  return isTolerated ? undefined : claim(applying, schedule, run?.nodeId);
+}
+
+/** The same for a run that was rejected, and so has no job. The schedule must have no receiver. */
+export function claimRejectionMail(applying: Applying, schedule: Schedule): Notify | undefined {
+  if (applying.state.featureLevel < ACCOUNT_MAIL_LEVEL) return;
+  const wantsMail = schedule.jobs.some(({ spec: bytes }) => {
+    const spec = decodeSpec(bytes);
+    if (!spec.ok || hasOwnMailRule(spec.value)) return false;
+    return spec.value.notify.every(({ when }) => when === "success");
+  });
+  return wantsMail ? claim(applying, schedule) : undefined;
+}
+
+function claim(applying: Applying, schedule: Schedule, ranOn?: NodeId | null): Notify | undefined {
+  const { state, at } = applying;
+  const { isFailureMailed } = healthOf(state, schedule.id, at);
+  const node = isFailureMailed ? undefined : mailNode(state, schedule, ranOn);
   if (node === undefined) return;
   updateHealth(applying, schedule, { isFailureMailed: true });
   return { to: `${SENDMAIL}${node.id}`, when: "failure", secret: "", output: OUTPUT_LINES };

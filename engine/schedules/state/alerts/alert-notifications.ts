@@ -14,10 +14,11 @@ import {
 } from "../../../state/notifications/add-notifications.ts";
 import type { NotificationContent } from "../../../state/notifications/notification.ts";
 import type { Schedule } from "../schedule.ts";
+import { claimRejectionMail } from "./account-mail.ts";
 
 /**
  * Queues one notification for each receiver of the schedule's jobs, except those that want only
- * successes.
+ * successes. Without a receiver, the Unix account gets a rejected run.
  */
 export function addAlertNotifications(
   applying: Applying,
@@ -28,7 +29,11 @@ export function addAlertNotifications(
   const { principal } = schedule;
   // Overlapping runs can begin and end an alert several times in one entry.
   const change = `${alert.kind}-${alert.state}${cause === undefined ? "" : `-${cause.id}`}`;
-  for (const [i, { submittedIndex, target }] of alertRoutes(state, schedule).entries()) {
+  const named = alertRoutes(state, schedule);
+  const isUnreported = named.length === 0 && alert.kind === "refused" && alert.state === "firing";
+  const account = isUnreported && claimRejectionMail(applying, schedule);
+  const routes = account ? [{ submittedIndex: 0 as Index, target: account }] : named;
+  for (const [i, { submittedIndex, target }] of routes.entries()) {
     const hasJob =
       cause !== undefined && alert.state === "firing" && reportsFailureTo(state, cause, target);
     const job = hasJob ? { job: endedJob(state, cause) } : {};
