@@ -113,9 +113,11 @@ export const DATA_LOADS = {
   },
 
   async "gRPC requests of the largest size"(server) {
-    const spec = specWith({ require: ["disk=no"], env: { A: "x".repeat(120_000) } });
-    const batch = (first: number) =>
-      Array.from({ length: 33 }, (_, i) => ({ jobId: job(100 * first + i + 1), spec }));
+    const submitted = (number: number) => ({
+      jobId: job(number),
+      spec: specWith({ require: ["disk=no"], env: { A: `${number}`.padEnd(120_000, "x") } }),
+    });
+    const batch = (i: number) => Array.from({ length: 33 }, (_, at) => submitted(100 * i + at + 1));
     const send = async (i: number): Promise<string> => {
       const answers = await server.client.submitJobs(batch(i));
       if (!answers.ok) return answers.error.message;
