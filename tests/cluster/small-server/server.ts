@@ -142,6 +142,7 @@ export class SmallServer implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.#sampling);
     const { kills } = this.cgroup;
+    if (!this.cluster.isUp("n1")) console.error(this.cluster.tail("n1"));
     this.cluster.closeClients();
     await this.attempt(["down", "--now"]);
     await this.cgroup.remove();
