@@ -9,6 +9,7 @@ import type { Args, Flags, NoFlags } from "../../cli/args.ts";
 import { command, type NlCommand } from "../../cli/command.ts";
 import { promptYesNo } from "../../cli/input/prompt-yes-no.ts";
 import { interruptible } from "../../cli/input/wait-timeout.ts";
+import { orFail } from "../../cli/nl-failure.ts";
 import { EXIT_FAILED } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext, World } from "../../cli/world.ts";
@@ -117,9 +118,8 @@ export async function changeJobs<T, D = NoFlags>(
   if (isFiltered && matching.length === 0)
     world.err(`no jobs match the selection\n${await unknownFilterWarnings(client, args)}`);
   const needsConfirmation = isFiltered && options.isFinal && selected.length > 0;
-  if (needsConfirmation && !(await confirm(options.name, selected.length, context))) {
-    return EXIT_FAILED;
-  }
+  const describe = () => countedWithOwners(client, selected);
+  if (needsConfirmation && !(await confirm(options.name, describe, context))) return EXIT_FAILED;
   const call = (id: string) => options.call(client, id, context);
   const line = (answer: T): string => {
     const record = options.record(answer);
@@ -182,11 +182,24 @@ export function selectForChange<D = NoFlags>(
   });
 }
 
-/** Asks for confirmation with the job count, which the user of a selection does not know. */
-async function confirm(verb: string, count: number, context: CommandContext): Promise<boolean> {
-  const { args, world } = context;
+/** What the user of a selection does not know: "3 jobs (2 of bea)". */
+async function countedWithOwners(client: Client, selected: readonly Selected[]): Promise<string> {
+  const caller = `user/${orFail(await client.whoAmI()).user}`;
+  const owners = selected
+    .map(({ job }) => job?.principal ?? caller)
+    .filter((one) => one !== caller);
+  const names = [...new Set(owners)].map((owner) => owner.replace(/^user\//, "")).join(", ");
+  const jobs = counted(selected.length, "job");
+  return owners.length === 0 ? jobs : `${jobs} (${owners.length} of ${cleanLine(names)})`;
+}
+
+async function confirm(
+  verb: string,
+  describe: () => Promise<string>,
+  { args, world }: CommandContext,
+): Promise<boolean> {
   if (args.yes) return true;
-  const jobs = counted(count, "job");
+  const jobs = await describe();
   if (!world.inIsTerminal) {
     throw new UsageError(
       `this would ${verb} ${jobs}, but there is no terminal to ask for confirmation`,

@@ -427,3 +427,26 @@ test("the dry run of a job's rerun starts nothing, and is rejected if the rerun 
   expect((await dryRun("--current")).code).not.toBe(0);
   expect((await nl("ps -q --all -l b=dry")).lines).toEqual([`${id}`]);
 });
+
+test("the hint for a completed flow repeats that flow, and not a newer one of its name", async () => {
+  const flow = (ROW: string) =>
+    JSON.stringify({ name: "align", jobs: { one: { run: "work", env: { ROW } } } });
+  const [older] = (await nl("flow run --wait -", flow("older"))).lines;
+  await nl("flow run --wait -", flow("newer"));
+
+  const { err } = await nl(`rerun ${older} --failed`);
+  await nl(`${/hint: .*: nl (.*)/.exec(err)?.[1]} --wait`);
+
+  expect((await nl("logs align")).rows).toEqual(["older"]);
+});
+
+test("the confirmation of a selection names the other users whose jobs it has", async () => {
+  const waiting = (name: string) => ["submit", "--require=gpu", "--name", name, "--", "work"];
+  await repository.nl(waiting("shared-1"));
+  await repository.nl(waiting("shared-2"), { user: "ann" });
+
+  const [mixed, own] = [await nl("cancel --name shared-*"), await nl("cancel --name shared-1")];
+
+  expect(mixed.err).toContain("cancel 2 jobs (1 of ann),");
+  expect(own.err).toContain("cancel 1 job,");
+});
