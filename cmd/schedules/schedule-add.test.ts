@@ -24,6 +24,16 @@ test("rejects one of nl's variables in an argument that no shell reads", async (
   expect([rejected.code, accepted.code, inShell.code]).toEqual([2, 0, 0]);
 });
 
+test.each(["backups/$(date +%F).db", "s3://backups/$(date -d yesterday +%F)"])(
+  "rejects %s, which would name the same file in every run",
+  async (target) => {
+    const { code, err } = await add("dated", ["--", "copy", "app.db", target]);
+
+    expect(code).toBe(2);
+    expect(err).toMatch(/\+%F\) stays text.*--shell/);
+  },
+);
+
 test("--shell stores the command as a script, like run in a file", async () => {
   const script = "load $NL_SCHEDULED_DATE | gzip >out";
 

@@ -49,6 +49,17 @@ test.each<[string, Job, readonly Job[]]>([
       { entrypoint: ["sh", "-c"], command: ["~/bin/load"] },
     ],
   ],
+  [
+    "unexpanded-text command",
+    { command: ["rsync", "-a", "data", "--backup-dir=old/`date +%F`"] },
+    [
+      { command: ["sh", "-c", "backups/$(date +%F)/verify"] },
+      { command: ["rsync", "--old-args", "me@db:dumps/$(date +%F).sql", "."] },
+      { command: ["sbatch", "--wrap", "load $(date +%F)"] },
+      { command: ["make", "OUT=$(date)"] },
+      { command: ["psql", "--set=column=`date`"] },
+    ],
+  ],
   ["detached-command run", { run: "setsid -f work" }, [{ run: "setsid -w work" }]],
 ])("%s is reported for a mistake, and not for its neighbours", (name, wrong, correct) => {
   expect(namesOf(wrong)).toEqual([name]);

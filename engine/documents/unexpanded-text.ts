@@ -7,6 +7,8 @@ const HOME = /^(?:[/.~$][^\s]*:|-[\w-]+=)?~(?=[/:]|$)/;
 const VARIABLE = /(?<![\\$])\$(?:\{(\w+)\}|([A-Za-z_]\w*))/g;
 const WELL_KNOWN = /^(?:HOME|PATH|PWD|USER|LOGNAME|TMPDIR|HOSTNAME|NL_\w+|XDG_\w+)$/;
 const OWN_VARIABLE = /(?<![\\$])\$(?:NL_[A-Z_]+|\{NL_[A-Z_]+\})/;
+/** In a path or an option. A word with other spaces may be a script, and `HOST:` may expand it. */
+const DATE_IN_NAME = /^(?![\w.@-]+:(?!\/\/))\S*?(\$\(date [^)]+\)|`date [^`]+`)\S*$/;
 /** The dynamic linker and awk expand these. */
 const OF_OTHER_PROGRAMS = /^(?:ORIGIN|NF|NR)$/;
 /** Variables whose value is read by a shell, or is a single character. A template sets `NL_…`. */
@@ -45,10 +47,13 @@ export function unexpandedText(job: Fields, parameters: ReadonlySet<string>): Fi
   return [...found, ...unexpandedArgument(job)];
 }
 
-/** Only nl's own variables count, because an argument is often code with variables of its own. */
+/** Only nl's variables and `date` count, because an argument is often code with its own `$`. */
 export function unexpandedArgument(job: Fields): FieldCheck[] {
-  const script = ownWords(job).join(" ");
-  const [text] = (EXPANDS_VALUES.test(script) ? null : OWN_VARIABLE.exec(script)) ?? [];
+  const words = ownWords(job);
+  const script = words.join(" ");
+  if (EXPANDS_VALUES.test(script)) return [];
+  const dates = words.map((word) => DATE_IN_NAME.exec(word)?.[1]);
+  const text = OWN_VARIABLE.exec(script)?.[0] ?? dates.find(Boolean);
   if (text === undefined) return [];
   const sentence = `${text} stays text, because no shell reads the command; use run: in a file, or --shell`;
   return [{ name: "unexpanded-text", path: ["command"], sentence }];

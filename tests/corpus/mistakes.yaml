@@ -12,6 +12,7 @@ schedules:
   unexpanded-text-home: {<<: *job, env: {DEST: ~/backups}, run: cp app.db "$DEST"}
   unexpanded-text-variable: {<<: *job, env: {DEST: $HOME/backups}, run: cp app.db "$DEST"}
   unexpanded-text-argument: {<<: *job, command: [rsync, -a, data, ~/backups]}
+  unexpanded-text-date: {<<: *job, command: [cp, app.db, "backups/$(date +%F).db"]}
   common-exit-code-grep: {<<: *job, run: grep new inbox.txt, empty_on_exit: 1}
   missing-path-moved: {<<: *job, here: moved, run: make}
   partial-period-weekly: {<<: *job, cron: "@weekly", needs: pipe-inline, run: make total}
