@@ -73,17 +73,20 @@ export function containerTask(parts: Parts): RunningTask {
     const ended = { ...reported, oomKilled };
     const filled = scratch(ended.exitCode !== 0);
     const hasHitPids = pids.stop();
-    const exit = { ...ended, ...largerUse(ended, meter.stop()), ...filled, hasHitPids };
-    return { ...exit, outputLoss: await outputLoss };
+    const measured = { ...ended, ...largerUse(ended, meter.stop()), ...filled, hasHitPids };
+    return { ...measured, outputLoss: await outputLoss };
   };
   const { command } = parts.launch.spec;
+  const stopping = { command, stopSignal, hasRelay: parts.output.hasRelay };
+  const exit = exited();
   return parts.output.reports.follow({
     pid: 0,
     processes: () => containerProcesses(container.id),
-    exited: exited(),
+    exited: exit,
     usage: () => meter.live(),
-    terminate: () =>
-      terminateContainer(container, { command, stopSignal, hasRelay: parts.output.hasRelay }),
+    // The KILL after a short grace period can arrive before the stop signal.
+    terminate: async () =>
+      (await terminateContainer(container, stopping)) || (await exit).signal !== "",
     kill: () => {
       wasKilled = true;
       pids.read();
