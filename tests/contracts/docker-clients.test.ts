@@ -1,7 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { rmSync, symlinkSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { $ } from "bun";
+import { dockerAddress } from "../../engine/task-host/drivers/docker/address.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { until } from "../cluster/harness/until.ts";
@@ -59,6 +61,20 @@ describe.skipIf(isMissing("docker"))("a plain job that calls Docker", () => {
     await task.exited;
 
     expect([await copiesOf(501), await copiesOf(502), notes]).toEqual([1, 1, []]);
+  });
+
+  test("stops the command of a client that reaches the daemon's socket through a link", async () => {
+    const address = dockerAddress(process.env);
+    const link = join(tmpdir(), `${NAME}-link.sock`);
+    if (address.ok && "socketPath" in address.value) symlinkSync(address.value.socketPath, link);
+    const words = ["-H", `unix://${link}`, "exec", NAME];
+    const { task, notes } = await start(words, "sleep 511 & echo up; wait");
+
+    await task.terminate();
+    await task.exited;
+    rmSync(link);
+
+    expect([await copiesOf(511), notes]).toEqual([0, []]);
   });
 
   test("kills a command that ignores TERM when its grace ends", async () => {

@@ -1,6 +1,7 @@
-import { statSync } from "node:fs";
+import { realpathSync, statSync } from "node:fs";
 import { uptime } from "node:os";
 import { basename } from "node:path";
+import { orNull } from "../../../../lib/result.ts";
 import { tryReadFile } from "../../../../storage/small-files/try-read-file.ts";
 
 /** A process that runs `docker exec` or `docker run`, also of Compose. */
@@ -43,8 +44,10 @@ function daemonsOf(pid: number, flags: readonly string[]): readonly string[] {
 
 /** The node's daemon may run an equal command for somebody else. */
 export function callsSocket({ daemons }: DockerClient, path: string): boolean {
-  const own = [`unix://${path}`, process.env["DOCKER_CONTEXT"] || "default"];
-  return daemons.every((name) => own.includes(name));
+  const context = process.env["DOCKER_CONTEXT"] || "default";
+  // /var/run is usually a link to /run.
+  const socketOf = (name: string) => orNull(() => realpathSync(name.replace(/^unix:\/\//, "")));
+  return daemons.every((name) => name === context || socketOf(name) === realpathSync(path));
 }
 
 /** Since the boot. Null if there is no such process. */
