@@ -26,7 +26,7 @@ const ROW_PIXELS = 34;
 const CARD_PIXELS = 58;
 export const NARROW = "(max-width: 640px)";
 /** Wide windows also show each job's used and reserved resources and its wait reason. */
-const WIDE = "(min-width: 1100px)";
+const WIDE = "(min-width: 1280px)";
 const ALWAYS: readonly string[] = ["id", "name", "state", "node", "time"];
 const USAGE: readonly string[] = ["cpu", "memory"];
 const IF_WIDE: readonly string[] = [...ALWAYS, ...USAGE, "why", "by"];
