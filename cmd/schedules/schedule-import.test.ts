@@ -314,7 +314,7 @@ test("the line that starts nl at boot is neither converted nor an error", async 
 });
 
 test("a crontab that is too large for one document becomes several", async () => {
-  const variables = Array.from({ length: 200 }, (_, at) => `V${at}=1\n`).join("");
+  const variables = Array.from({ length: 200 }, (_, at) => `V${at}=${"v".repeat(30)}\n`).join("");
   const { out } = await imported(`${variables}${"@daily a\n".repeat(40)}# The end\n`);
 
   expect(out).toContain("\n---\nschedules:\n");

@@ -1,5 +1,5 @@
+import { DOCUMENT_BYTES_MAX } from "../../../engine/documents/document-error.ts";
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
-import { checkTokens } from "../../../engine/documents/yaml/yaml-tokens.ts";
 import { cleanLine, escapeControls } from "../../../engine/lib/text/clean-text.ts";
 import { parseSchedule } from "../../../engine/schedules/documents-parser.ts";
 import { isOwnLine } from "../../up/at-boot/cron-line.ts";
@@ -53,12 +53,13 @@ export function asSchedules(
   });
   const isEmpty = Object.keys(schedules).length === 0;
   const whole = section(parts, isEmpty);
-  const yaml = checkTokens(`${HEAD_ALLOWANCE}${whole}`).ok ? whole : inDocuments(parts);
+  const yaml =
+    Buffer.byteLength(whole) + HEAD_BYTES_MAX <= DOCUMENT_BYTES_MAX ? whole : inDocuments(parts);
   return { schedules, rejected, warnings, yaml };
 }
 
-/** The import writes comments of at most this many lines before the first document. */
-const HEAD_ALLOWANCE = "#\n".repeat(50);
+/** The import writes comments of at most this size before the first document. */
+const HEAD_BYTES_MAX = 16 * 1024;
 
 function section(parts: readonly string[], isEmpty = false): string {
   const body = parts
@@ -68,7 +69,7 @@ function section(parts: readonly string[], isEmpty = false): string {
   return `schedules:${isEmpty ? " {}" : ""}\n${body}\n`;
 }
 
-/** Far below the limit of tokens in a document, because each token has at least one character. */
+/** Far below the size limit of a document, even if each character has three bytes. */
 const DOCUMENT_LENGTH = 16_000;
 
 /** `nl apply` limits the size of each document. Each begins with a schedule, so none is empty. */

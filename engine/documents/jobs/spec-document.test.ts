@@ -63,6 +63,7 @@ describe("parseSpecDocument", () => {
     ["run: a\n...\nrun: b", "a second document"],
     ["%YAML 1.2\n---\nrun: a", "directive"],
     ["run: 'a", "unterminated quote"],
+    [`${"k".repeat(1025)}: 1`, "more than 1024 characters"],
     ["run: a\0b", "NUL"],
     ["", "empty"],
     ["  \n", "empty"],
@@ -93,6 +94,20 @@ describe("parseSpecDocument", () => {
     ["env:\n  A: b\n C: d", "line 3 is not aligned with the other", ""],
     ["run: a\n  name: b", "line 1 is followed by a line that is indented further", ""],
     ['run: "C:\\dir"', "line 1 has an invalid \\ escape in double quotes", ""],
+    ["cron: * * * * *", "line 1 starts a value with *", "cron: '* * * * *'"],
+    ["run: ! grep a b", "line 1 starts a value with !", "run: '! grep a b'"],
+    ["run: !a,b", "line 1 starts a value with !", "run: '!a,b'"],
+    ["run: & a", "line 1 starts a value with &", "run: '& a'"],
+    ["command: [cat, -]", "line 1 starts a value with a character", ""],
+    ["command: [echo, $A{b}]", "line 1 has a bracket inside a value", ""],
+    ["env: {A: b C: d}", "line 1 is missing a comma", ""],
+    ["run: > make", "line 1 has text after | or >", ""],
+    ["run: 'a'# b", "line 1 needs a space before #", ""],
+    ["run: 'it''s\nname: 'x'", "line 1 has an unterminated quote", ""],
+    ["env: {\n  A: [b, ']'],\nrun: x", "line 1 has an unclosed {", ""],
+    ["run: x\nname\nimage: y", "line 2 is not a field", ""],
+    ["run: x\n: y", "line 2 has a value without a name", ""],
+    ["run: x ?\nenv: {? A: b}", "line 2 has a complex key", ""],
     ["name: x\nrun: a\uFFFDb", "line 2 has a byte that is not UTF-8", "save the file as UTF-8"],
   ])("%j is rejected with its line and the cause", async (text, sentence, suggestion) => {
     const result = await parseSpecDocument(text);
@@ -122,6 +137,28 @@ describe("parseSpecDocument", () => {
     expect(written(["nothing", "there"])).toBeNull();
   });
 
+  test.each([
+    ["a: [\n  b, # c\n]\nd:\n  e: {\n    f: 1\n  } # g", { a: ["b"], d: { e: { f: 1 } } }],
+    ["a: [\r\n  b\r\n]\r\nrun: |\r\n  f() {\r\n  }\r\n", { a: ["b"], run: "f() {\n}\n" }],
+    ["a:\t[b,\t'c\td']", { a: ["b", "c\td"] }],
+    ["a:\n-\t[b]", { a: [["b"]] }],
+    ["a: \x1B[0m\nb: '\x07'\nc: |\n  \f", { a: "\x1B[0m", b: "\x07", c: "\f\n" }],
+    ["a: why ? # or ?\nb: '? c'", { a: "why ?", b: "? c" }],
+    ["a: [0o7, 0b1, 1_0, +1, .5, 1e999, no]", { a: [7, "0b1", "1_0", 1, 0.5, Infinity, "no"] }],
+    ["__proto__: {a: 1}", JSON.parse('{"__proto__": {"a": 1}}')],
+  ])("%j has the values that it shows", async (text, value) => {
+    expect(await read(text)).toEqual(value);
+  });
+
+  test("an empty value and a block have the line on which they start", async () => {
+    const result = await parseSpecDocument("a:\nb:\n  - c\n  # - d\n  -\n  -\ne: |\n  f\ng: {h}");
+    if (!result.ok) throw new Error(result.error.sentence);
+    const { lineOf, written } = result.value;
+
+    expect([["a"], ["b"], ["b", "1"], ["b", "2"], ["e"]].map(lineOf)).toEqual([1, 2, 5, 6, 7]);
+    expect([["a"], ["g", "h"]].map(written)).toEqual(["", null]);
+  });
+
   test("a numeric key is read as a string", async () => {
     expect(await read("labels: {1.10: a, 0755: b, true: c}\nrun: x")).toEqual({
       labels: { "1.10": "a", "0755": "b", true: "c" },
@@ -140,7 +177,7 @@ describe("parseSpecDocument", () => {
   });
 
   test("quickly rejects input that is expensive to parse", async () => {
-    expect(await errorOf("}".repeat(200_000))).toMatch(/size limit for YAML.*use JSON/);
+    expect(await errorOf("}".repeat(200_000))).toContain("unmatched closing bracket");
   });
 
   test("rejects a document over 256 KiB before parsing it", async () => {

@@ -9,7 +9,7 @@ import { readJson } from "../json-document.ts";
 
 /**
  * Parses YAML or JSON text into values for `parseJobSpec`. The YAML parser is loaded only if the
- * text is not JSON (ADR-0019).
+ * text is not JSON (ADR-0234).
  */
 export async function parseSpecDocument(
   text: string,

@@ -14,10 +14,10 @@ export type WebClient = { readonly id: string; readonly secret: string | undefin
 export async function readWebClient(settings: IssuerSettings): Promise<Result<WebClient, NlError>> {
   const { webClientFile, audience } = settings;
   if (webClientFile === undefined) return ok({ id: audience, secret: undefined });
-  const { parse } = await import("yaml");
+  const { FAILSAFE_SCHEMA, load } = await import("js-yaml");
   const fields: unknown = await readFile(webClientFile, "utf8")
     // This schema keeps an id of digits as text.
-    .then((text) => parse(text, { schema: "failsafe", logLevel: "error" }))
+    .then((text) => load(text, { schema: FAILSAFE_SCHEMA }))
     .catch(() => null);
   const { client_id: id, client_secret: secret = "", ...others } = isMapping(fields) ? fields : {};
   const isValid = typeof id === "string" && id !== "" && typeof secret === "string";
