@@ -101,6 +101,7 @@ describe("parseSpecDocument", () => {
     ["command: [cat, -]", "line 1 starts a value with a character", ""],
     ["command: [echo, $A{b}]", "line 1 has a bracket inside a value", ""],
     ["env: {A: b C: d}", "line 1 is missing a comma", ""],
+    ['command:\n- "echo" name: x', "line 2 has extra text after the value", ""],
     ["run: > make", "line 1 has text after | or >", ""],
     ["run: 'a'# b", "line 1 needs a space before #", ""],
     ["run: 'it''s\nname: 'x'", "line 1 has an unterminated quote", ""],

@@ -98,6 +98,7 @@ function findOddCharacter(at: Position): Rejected | null {
   return odd === null ? null : errorAt(at, odd);
 }
 
+export const EXTRA_TEXT = "has extra text after the value: quote the whole value";
 const NO_FIELD = 'is not a field: write "name: value", with a space after the colon';
 
 /** How much of a line, on each side of the error, the patterns see. It bounds their time. */
@@ -169,7 +170,7 @@ const CAUSES: readonly Cause[] = [
   { line: /^\s*\0/, sentence: "is not aligned with the other lines of its block" },
   {
     line: /["'\]}]\s*\0/,
-    sentence: "has extra text after the value: quote the whole value",
+    sentence: EXTRA_TEXT,
     isQuotable: true,
   },
 ];

@@ -21,7 +21,7 @@ import {
 } from "../document-error.ts";
 import { oddQuote, oddSpace } from "../odd-characters.ts";
 import { quotedLine } from "../quoted-line.ts";
-import { noFields, quotedValue, UNQUOTED } from "./yaml-errors.ts";
+import { EXTRA_TEXT, noFields, quotedValue, UNQUOTED } from "./yaml-errors.ts";
 import { type Parsed, syntaxOf } from "./yaml-events.ts";
 
 /** A scalar (`value` and `written`), a list (`items`) or a mapping (`pairs`). Aliases share it. */
@@ -188,7 +188,7 @@ class NodeReader {
   #mapping({ start, style }: MappingEvent, depth: number): Read {
     const pairs = new Map<string, Pair>();
     while (!this.#closes()) {
-      const key = this.#key(depth, style === COLLECTION_STYLE.BLOCK);
+      const key = this.#key(depth, style === COLLECTION_STYLE.BLOCK ? start : null);
       if (!key.ok) return key;
       const { offset, written: name = "" } = key.value;
       const first = pairs.get(name);
@@ -202,7 +202,8 @@ class NodeReader {
   }
 
   /** A key's name is its source text: `1.10` is not the number 1.1. */
-  #key(depth: number, isInBlock: boolean): Read {
+  #key(depth: number, blockStart: number | null): Read {
+    const previousEnd = this.#end;
     const event = this.#events[this.#next] as NodeEvent;
     const key = this.#node(depth);
     if (!key.ok) return key;
@@ -211,7 +212,12 @@ class NodeReader {
     }
     if (event.valueStart < 0) return this.#error(this.#find(/(?<![^\s,[{]):/g), NO_NAME);
     const { offset, written = "" } = key.value;
-    if (isInBlock && event.valueEnd - offset > KEY_LENGTH_MAX) return this.#error(offset, LONG_KEY);
+    if (blockStart !== null) {
+      if (event.valueEnd - offset > KEY_LENGTH_MAX) return this.#error(offset, LONG_KEY);
+      // After `- "a"` in the column of its key, the parser accepts the next key on the same line.
+      const startsLine = this.#text.slice(previousEnd - 1, offset).includes("\n");
+      if (previousEnd > blockStart && !startsLine) return this.#error(offset, EXTRA_TEXT);
+    }
     const odd = event.style === SCALAR_STYLE.PLAIN ? oddSpace(written) : null;
     return odd === null ? key : this.#error(offset, odd);
   }
