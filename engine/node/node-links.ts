@@ -1,3 +1,4 @@
+import { limitRequests } from "../api/grpc/limit-requests.ts";
 import { splitAddress } from "../lib/network/host-of.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
@@ -17,6 +18,7 @@ import { channelOf } from "../transport/grpc/node-channels.ts";
 import { Tunnels } from "../transport/grpc/tunnels.ts";
 import type { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
 import type { TlsTransport } from "../transport/tls-transport.ts";
+import { memoryBytes } from "./machine-memory.ts";
 import { UnreachableWorkers } from "./unreachable-workers.ts";
 
 /** Connects a node's certificates to the links and listeners that present them. */
@@ -72,7 +74,8 @@ export function serverFor(
   tls: HeldCertificates,
   timers: Timers,
 ): GrpcServer {
-  const server = new GrpcServer({ tls, timers });
+  const interceptor = limitRequests(memoryBytes(), () => performance.now());
+  const server = new GrpcServer({ tls, timers, interceptor });
   server.serve(RAFT_PROTOCOL, (socket) => transport.accept(socket));
   server.serve(SNAPSHOT_PROTOCOL, (socket) => snapshotLink.accept(socket));
   tls.listen(() => {

@@ -14,6 +14,8 @@ export const TOO_MANY_BODIES = nlError(
   1_000,
 );
 
+export const isSmallBody = (sizeBytes: number): boolean => sizeBytes <= SMALL_BYTES_MAX;
+
 /** Limits the request bodies that are handled at once. A request that waited would need buffers too. */
 export class BodyGate {
   #freeBytes: number;
@@ -24,7 +26,7 @@ export class BodyGate {
 
   /** Null if the body does not fit. Otherwise, call the result once when the request has ended. */
   enter(sizeBytes: number): (() => void) | null {
-    const bytes = sizeBytes > SMALL_BYTES_MAX ? Math.min(sizeBytes, HELD_BYTES_MAX) : 0;
+    const bytes = isSmallBody(sizeBytes) ? 0 : Math.min(sizeBytes, HELD_BYTES_MAX);
     if (bytes > this.#freeBytes) return null;
     this.#freeBytes -= bytes;
     return () => {

@@ -5,7 +5,12 @@ import {
   type TLSSocket,
   type Server as TlsServer,
 } from "node:tls";
-import { type ConnectionInjector, Server, ServerCredentials } from "@grpc/grpc-js";
+import {
+  type ConnectionInjector,
+  Server,
+  ServerCredentials,
+  type ServerInterceptor,
+} from "@grpc/grpc-js";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Timers } from "../../platform/timers.ts";
 import { isTrusted, type TlsIdentity } from "../../security/certificates/certificate-files.ts";
@@ -59,6 +64,7 @@ export class GrpcServer {
     readonly timers: Timers;
     /** How long a TLS handshake may take; 5 s when not given. */
     readonly handshakeMillis?: number;
+    readonly interceptor?: ServerInterceptor;
   }) {
     this.#timers = options.timers;
     this.#tls = options.tls;
@@ -68,6 +74,7 @@ export class GrpcServer {
       "grpc.keepalive_time_ms": KEEPALIVE_MILLIS,
       "grpc.keepalive_timeout_ms": NEVER_MILLIS,
       "grpc.enable_channelz": 0,
+      interceptors: options.interceptor === undefined ? [] : [options.interceptor],
     });
     widenFastSessions();
     // TLS is done by then: the injected sockets are already encrypted and identified.

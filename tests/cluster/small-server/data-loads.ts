@@ -75,7 +75,7 @@ export const DATA_LOADS = {
     const upload = (data: Uint8Array<ArrayBuffer>): Promise<string> =>
       server.send(`POST /v1/uploads/${Bun.SHA256.hash(data, "hex")}`, data);
     await repeat(1, () => upload(Buffer.alloc(STREAMED_BYTES)));
-    await repeat(32, () => upload(random()));
+    await repeat(64, () => upload(random()), 64);
   },
 
   async "an upload with the most files that a node keeps"(server) {
@@ -123,7 +123,7 @@ export const DATA_LOADS = {
       if (!answers.ok) return answers.error.message;
       return answers.value.find(({ failure }) => failure)?.failure?.message ?? "";
     };
-    // Most of these are put off, or time out.
+    // Most of these are rejected as overloaded.
     await Promise.all(Array.from({ length: AT_ONCE }, (_, i) => send(i)));
     await fill("batches", { countMax: AT_ONCE, until: /memory budget/, atOnce: 4 }, send);
   },
