@@ -10,7 +10,7 @@ export const RECORD_COSTS = {
   /** The entries of a job in the indexes of its schedule. */
   scheduled: 550,
   /** A step in the record of its flow. A running flow has two records, and a deleted one keeps one. */
-  step: 400,
+  step: 310,
   /** The connections and the session of a worker node on the leader. */
   worker: 128 * 1024,
   /** With its values, which are stored in columns. */
