@@ -67,3 +67,17 @@ test("a schedule that already keeps too much can be edited, unless it would keep
 
   expect(codes).toEqual([undefined, undefined, "invalid_spec"]);
 });
+
+test.each([
+  { carry: false, fitting: 60 },
+  { carry: true, fitting: 52 },
+])("counts the cursors of a schedule's history: %o", ({ carry, fitting }) => {
+  const cluster = withMemory(512, 1);
+  const jobs = [scheduledJob({ carry, result: "r.json" })];
+  const put = (i: number) => ({ ...putNightly({ jobs }), name: `s${i}` });
+
+  let count = 0;
+  while (count < 60 && rejectKeep(cluster.state, put(count)) === null) cluster.run(put(count++));
+
+  expect(count).toBe(fitting);
+});

@@ -1,5 +1,6 @@
 import { formatBytes } from "../../lib/text/format-bytes.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { CARRIED_BYTES_MAX } from "../../model/jobs/carried-result.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { budgetText } from "../../state/memory/budget-text.ts";
@@ -8,6 +9,7 @@ import { jobCost, RECORD_COSTS, RUN_RECORD_BYTES } from "../../state/store/recor
 import { timesPerYear } from "../calendar/times-per-year.ts";
 import type { PutSchedule } from "../state/put-schedule.ts";
 import { LAST_RUNS } from "../state/retention/last-runs.ts";
+import { carries } from "../state/runs/carry.ts";
 import { SCHEDULE, type ScheduleSpec } from "../state/schedule.ts";
 import { scheduledSpecs } from "../state/start-run.ts";
 
@@ -90,7 +92,10 @@ function mostKept({ keepRuns, keepMillis, when, jobs }: ScheduleSpec): Amount {
   const times = 1 + (keepRuns ?? Math.max(inPeriod, LAST_RUNS));
   const { count, bytes } = runs.getOrInsertComputed(jobs, oneRun);
   const definitionBytes = jobs.reduce((total, { spec }) => total + spec.length, 0);
-  return { count: times * count, bytes: times * bytes + definitionBytes };
+  // Each run record can keep a cursor, whose size is not known in advance.
+  const cursors = carries({ jobs }) ? LIMITS.runRecords : 0;
+  const cursorBytes = cursors * (CARRIED_BYTES_MAX + RECORD_COSTS.record);
+  return { count: times * count, bytes: times * bytes + definitionBytes + cursorBytes };
 }
 
 /** The runs of a single job share its spec. The steps of a flow name each other's ids. */

@@ -17,6 +17,7 @@ export type MemoryBudget = {
 /** The fractions of the budget at which each measure begins. Submissions are rejected at 1. */
 export const BUDGET_SHARES = {
   deletedFlows: 0.1,
+  removedSchedules: 0.1,
   tombstones: 0.25,
   schedules: 0.75,
   workers: 0.75,

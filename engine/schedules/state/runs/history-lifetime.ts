@@ -45,7 +45,11 @@ export function closeHistory(applying: Applying, schedule: Schedule): void {
 }
 
 /** The histories of removed schedules that are too old or too many, in the order of deletion. */
-export function* expiredHistories(view: ClusterView, now: number): Generator<RunHistory> {
+export function* expiredHistories(
+  view: ClusterView,
+  now: number,
+  removedMax = Infinity,
+): Generator<RunHistory> {
   const unused = [...view.records(RUN_HISTORY).values()]
     .filter(({ removedAt, importBefore }) => removedAt !== null && importBefore === 0)
     .filter((one) => view.scheduledJobs(historyKey(one)).byTime.size === 0)
@@ -55,7 +59,11 @@ export function* expiredHistories(view: ClusterView, now: number): Generator<Run
   yield* unused.filter(isOld);
   const recent = unused.filter((one) => !isOld(one));
   const byOwner = [...Map.groupBy(recent, ({ principal }) => principal).values()];
-  for (let count = recent.length; isFull("removedSchedules", count - 1); count--) {
+  for (
+    let count = recent.length;
+    count > removedMax || isFull("removedSchedules", count - 1);
+    count--
+  ) {
     yield* byOwner.reduce((most, one) => (one.length > most.length ? one : most)).splice(-1);
   }
 }

@@ -7,7 +7,7 @@ import { canImport, importRuns } from "../legacy/import-runs.ts";
 import { deleteHistory, expiredHistories } from "./history-lifetime.ts";
 
 /** Does a bounded part of the work that is due on run records. The leader repeats it. */
-type MaintainRuns = { readonly kind: "maintain-runs" };
+type MaintainRuns = { readonly kind: "maintain-runs"; readonly removedMax?: number | undefined };
 
 export const MAINTAIN_RUNS: LogCommand<MaintainRuns, "maintainRuns"> = {
   kind: "maintain-runs",
@@ -18,12 +18,14 @@ export const MAINTAIN_RUNS: LogCommand<MaintainRuns, "maintainRuns"> = {
 
 const DELETIONS_PER_ENTRY = 8;
 
-export const needsMaintenance = (view: ClusterView, now: number): boolean =>
-  canImport(view) || expiredHistories(view, now).next().done !== true;
+export const needsMaintenance = (view: ClusterView, now: number, removedMax?: number): boolean =>
+  canImport(view) || expiredHistories(view, now, removedMax).next().done !== true;
 
-function applyMaintainRuns(applying: Applying): Outcome {
+function applyMaintainRuns(applying: Applying, { removedMax }: MaintainRuns): Outcome {
   importRuns(applying);
-  const expired = expiredHistories(applying.state, applying.at).take(DELETIONS_PER_ENTRY);
+  const expired = expiredHistories(applying.state, applying.at, removedMax).take(
+    DELETIONS_PER_ENTRY,
+  );
   for (const history of expired.toArray()) deleteHistory(applying, history);
   return applying.done();
 }

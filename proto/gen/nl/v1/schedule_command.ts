@@ -198,6 +198,8 @@ export interface ExaminedDeadline {
 
 /** Builds the next run records after an upgrade, and deletes expired ones of removed schedules. */
 export interface MaintainRuns {
+  /** For the memory budget, only this many histories of removed schedules stay. Feature level 15. */
+  removedMax?: number | undefined;
 }
 
 export interface RemoveSchedule {
@@ -1850,11 +1852,14 @@ export const ExaminedDeadline: MessageFns<ExaminedDeadline> = {
 };
 
 function createBaseMaintainRuns(): MaintainRuns {
-  return {};
+  return { removedMax: undefined };
 }
 
 export const MaintainRuns: MessageFns<MaintainRuns> = {
-  encode(_: MaintainRuns, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: MaintainRuns, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.removedMax !== undefined) {
+      writer.uint32(8).uint32(message.removedMax);
+    }
     return writer;
   },
 
@@ -1871,6 +1876,14 @@ export const MaintainRuns: MessageFns<MaintainRuns> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.removedMax = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1886,8 +1899,9 @@ export const MaintainRuns: MessageFns<MaintainRuns> = {
   create(base?: DeepPartial<MaintainRuns>): MaintainRuns {
     return MaintainRuns.fromPartial(base ?? {});
   },
-  fromPartial(_: DeepPartial<MaintainRuns>): MaintainRuns {
+  fromPartial(object: DeepPartial<MaintainRuns>): MaintainRuns {
     const message = createBaseMaintainRuns();
+    message.removedMax = object.removedMax ?? undefined;
     return message;
   },
 };
