@@ -1,12 +1,15 @@
 import { expect, test } from "bun:test";
 import { confirmBudget } from "../../engine/api/cluster/confirm-budget.ts";
 import { rejectWorker } from "../../engine/api/pipeline/memory-admission.ts";
+import { propose } from "../../engine/api/pipeline/propose.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import { OLDEST_LEVEL } from "../../engine/model/feature-level.ts";
 import { NOBODY } from "../../engine/model/ids.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { TEST_JOB_NAME } from "../../engine/model/jobs/test-job.ts";
 import { overrideLimits } from "../../engine/model/limits.ts";
 import { rejectOverBudget } from "../../engine/schedules/api/hooks/delivery-limits.ts";
+import { RUN_HISTORY } from "../../engine/schedules/state/runs/run-history.ts";
 import { SCHEDULE } from "../../engine/schedules/state/schedule.ts";
 import type { CommandBody } from "../../engine/state/command.ts";
 import { bindFlow } from "../../engine/state/flows/bind-flow.ts";
@@ -289,4 +292,69 @@ test("a worker can join a full cluster, unless the workers alone would fill it",
   expect(rejectWorker(nl.state, NEW_WORKER)).toBeNull();
   addWorker(3);
   expect(rejectWorker(nl.state, NEW_WORKER)?.message).toStartWith("the cluster has 2 worker nodes");
+});
+
+async function fillWithWaitingJobs(nl: SmallCluster): Promise<void> {
+  for (const number of range(1, 400)) await nl.submit(batch([number], { name: WAITS }));
+}
+
+test("a full cluster accepts only an operator's test of a node", async () => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+  await fillWithWaitingJobs(nl);
+  const name = TEST_JOB_NAME;
+  const principal = { kind: "user", name: "bob", role: "submitter" } as const;
+
+  expect(await nl.submit(batch([500], { name }))).toBe(1);
+
+  expect(await nl.submit(batch([501]))).toContain("memory budget");
+  expect(await nl.submit(batch([502, 503], { name }))).toContain("memory budget");
+  expect((await propose(nl.context, { ...ALICE, principal }, batch([504], { name }))).ok).toBe(
+    false,
+  );
+});
+
+test("a full cluster lets a secret be rotated, but not become large", async () => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+  const set = (name: string, bytes: number) => {
+    const sealed = "x".repeat(bytes);
+    return nl.submit({
+      kind: "set-secret",
+      name,
+      sealed,
+      sealedBy: "ca",
+      users: [],
+      mayChangeAny: true,
+    });
+  };
+  await set("small", 100);
+  await set("large", 20_000);
+  await fillWithWaitingJobs(nl);
+
+  expect(await set("large", 20_000)).toBe(1);
+  expect(await set("small", 4_000)).toBe(1);
+  expect(await set("small", 20_000)).toContain("memory budget");
+});
+
+test("the histories of removed schedules are deleted only near the budget", () => {
+  using _ = overrideLimits(TINY);
+  const nl = new SmallCluster();
+  const addAndRemove = (round: number): number => {
+    const names = range(10 * round, 10).map((i) => `s${i}`);
+    for (const name of names) nl.addSchedule(name, {});
+    for (const _ of range(0, TINY.runRecords)) nl.pass(MINUTE);
+    for (const name of names) nl.apply({ kind: "remove-schedule", name, mayChangeAny: true });
+    const jobIds = [...nl.state.jobs.keys()];
+    nl.apply({ kind: "collect-jobs", jobIds, rule: "request" });
+    nl.pass(MINUTE);
+    return nl.used;
+  };
+
+  addAndRemove(0);
+  const keptAtFirst = nl.state.records(RUN_HISTORY).size;
+  const used = range(1, 15).map(addAndRemove);
+
+  expect(keptAtFirst).toBe(10);
+  expect(Math.max(...used)).toBeLessThan(1);
 });

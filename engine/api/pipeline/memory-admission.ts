@@ -1,5 +1,6 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Index } from "../../model/ids.ts";
+import { TEST_JOB_NAME } from "../../model/jobs/test-job.ts";
 import { LIMITS } from "../../model/limits.ts";
 import { arraySize } from "../../state/arrays/arrays.ts";
 import type { ClusterView, NodeRole } from "../../state/cluster-state.ts";
@@ -16,6 +17,7 @@ import {
 } from "../../state/memory/memory-budget.ts";
 import { SECRET } from "../../state/secrets/secret.ts";
 import { jobCost, RECORD_COSTS } from "../../state/store/record-costs.ts";
+import type { Caller } from "./caller.ts";
 
 /** What a command adds to the state at once, and the elements that its arrays add later. */
 export type Addition = { readonly bytes: number; readonly elements: number };
@@ -24,6 +26,10 @@ export type Addition = { readonly bytes: number; readonly elements: number };
 type Deletable = { readonly index: Index; readonly rest: Iterator<number>; bytes: number };
 
 export const NO_ADDITION: Addition = { bytes: 0, elements: 0 };
+
+/** A secret can always be rotated to a sealed value of this size. */
+const SMALL_SECRET_BYTES = 8 * 1024;
+const TEST_JOB_BYTES_MAX = 1024;
 
 /** Keeps what users add within the memory budget, including what is proposed but not yet applied. */
 export class MemoryAdmission {
@@ -100,7 +106,7 @@ export function rejectWorker(
 
 /**
  * The most that a command adds at a user's request. The runs of schedules count as nothing, and so do a
- * repeated flow, an edit that adds no work and the new value of a secret.
+ * repeated flow, an edit that adds no work and a secret's new value that is small or no larger.
  */
 export function additionMax(view: ClusterView, body: CommandBody): Addition {
   const only = (bytes: number): Addition => ({ bytes, elements: 0 });
@@ -121,11 +127,23 @@ export function additionMax(view: ClusterView, body: CommandBody): Addition {
       return only(body.archives.length * RECORD_COSTS.record);
     case "put-template":
       return only(body.definition.length);
-    case "set-secret":
-      return view.records(SECRET).has(body.name) ? NO_ADDITION : only(body.sealed.length);
+    case "set-secret": {
+      const before = view.records(SECRET).get(body.name)?.sealed.length;
+      const freeBytes = before === undefined ? 0 : Math.max(before, SMALL_SECRET_BYTES);
+      return only(Math.max(0, body.sealed.length - freeBytes));
+    }
     default:
       return NO_ADDITION;
   }
+}
+
+/** An operator's test of a node needs no free budget, because her change may add memory. */
+export function isNodeTest({ principal }: Caller, body: CommandBody): boolean {
+  const isOperator = principal.kind === "user" && ["admin", "operator"].includes(principal.role);
+  const job = body.kind === "submit-jobs" && body.jobs.length === 1 ? body.jobs[0] : undefined;
+  if (!isOperator || job === undefined || job.spec.length > TEST_JOB_BYTES_MAX) return false;
+  const spec = decodeSpec(job.spec);
+  return spec.ok && spec.value.name === TEST_JOB_NAME && spec.value.array === null;
 }
 
 export const addedByJob = (view: ClusterView, job: SubmittedJob): Addition =>
