@@ -63,6 +63,8 @@ const QUIET_OPTION = /^-[^-efmABCdD]*q|^--(?:quiet|silent)$/;
 const PATTERN_FOLLOWS = /^-[^-efmABCdD]*[ef]$|^--(?:regexp|file)$/;
 /** `$SOURCE` or `TARGET=$SOURCE`, also with quotes or braces. */
 const VARIABLE_WORD = /^(?:(\w+)=)?"?\$\{?(\w+|!)\}?"?$/;
+/** The arguments of `trap`. A variable may name that signal. */
+const IGNORED_TERM = /^(?:-- )?(?:''|"") .*(?:TERM|\b15\b|\$)/i;
 const NO_FILE = /^\/dev\/(?:null|stdout|stderr)$/;
 const COMPOUND: ReadonlySet<SyntaxNode["type"]> = new Set([
   ...(["Statement", "Redirected", "BraceGroup", "Subshell"] as const),
@@ -97,7 +99,7 @@ export function withPipeRules(script: string): PipedScript | null {
     ...pipes.flatMap((pipe) => insertionsFor(pipe, tested.has(pipe.node), descriptors)),
     ...guards.flatMap(({ closings }) => closings),
   ];
-  const functions = nodes.some(ignoresTerm) ? FUNCTIONS_IF_IGNORED : FUNCTIONS;
+  const functions = ignoresTerm(located, pipes) ? FUNCTIONS_IF_IGNORED : FUNCTIONS;
   return { text: functions + inserted(script, insertions), pipefail: "unused" };
 }
 
@@ -130,8 +132,24 @@ const setsPipefail = (node: SyntaxNode): boolean =>
   /^(?:set|shopt|eval|command|builtin)$/.test(nameOf(node)) &&
   node.args.some(({ text }) => text.includes("pipefail"));
 
-const ignoresTerm = (node: SyntaxNode): boolean =>
-  isCall(node, "trap") && node.args.some(({ text }) => text === "''" || text === '""');
+/** Whether a `trap "" TERM` covers one of the pipes. It ends with its subshell or signal handler. */
+function ignoresTerm(located: readonly Located[], pipes: readonly Located[]): boolean {
+  const traps = located.filter(
+    ({ node }) =>
+      isCall(node, "trap") && IGNORED_TERM.test(node.args.map(({ text }) => text).join(" ")),
+  );
+  const isCalled = (name: string): boolean => located.some(({ node }) => isCall(node, name));
+  const isScope = ({ node }: Located): boolean =>
+    node.type === "Subshell" || (node.type === "Function" && !isCalled(node.name.value));
+  return traps.some((trap) => {
+    const scopes = located.filter((one) => encloses(one, trap) && isScope(one));
+    return pipes.some((pipe) => scopes.every((scope) => encloses(scope, pipe)));
+  });
+}
+
+const encloses = (outer: Located, inner: Located): boolean =>
+  outer.positionOf(outer.node.pos) <= inner.positionOf(inner.node.pos) &&
+  inner.positionOf(inner.node.end) <= outer.positionOf(outer.node.end);
 
 /** Where sh is bash, a script can pass its functions to another shell. Their pipes need nl's. */
 function passingFunctions({ node, positionOf }: Located): readonly Insertion[] {
@@ -279,7 +297,7 @@ function insertionsFor(
   const verdict = ` ) ${codes}>&1 >&${output} ${output}>&- | { nl_pipe ${commands.length}; } 2>/dev/null; } ${output}>&1; } `;
   return commands.flatMap((part, index) => {
     const allowed = part === last ? "0" : allowedBefore;
-    const report = `{ nl_part ${index + 1} ${allowed} ${codes}; } 2>/dev/null && :`;
+    const report = `{ nl_part ${index + 1} ${allowed} ${codes}; } 2>/dev/null && { :; } 2>/dev/null`;
     // The inner subshell is what SIGPIPE kills if the part is a builtin.
     const opening = ` ( ${report}; ( `;
     const call = part !== last && isGrep(part) && part.name ? [at(part.name.pos, "nl_grep ")] : [];

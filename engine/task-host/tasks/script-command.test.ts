@@ -257,6 +257,7 @@ for (const shell of ["dash", "bash", "busybox"]) {
       "export LC_ALL=C.UTF-8; x=é; expr $" + "{#x} | cat",
       "IFS=134; seq 100000 | head -1; grep absent /dev/null | wc -l",
       "time seq 3 | wc -l",
+      "(set -x; true | true) 2>&1 | wc -l",
       "echo 'has() { yes | grep -q y; }' >lib; . ./lib; has && echo yes | cat",
       "trap 'yes | head -1' EXIT; eval 'yes | grep -q y' && echo yes | cat",
       ": | sh -c 'echo $$ >pid' & wait; [ $! = $(cat pid) ]",
@@ -272,15 +273,24 @@ for (const shell of ["dash", "bash", "busybox"]) {
       expect(ran).toEqual({ exitCode: plain.exitCode, stdout: plain.stdout.toString() });
     });
 
-    test("the script's trap for SIGTERM waits for the parts of a pipe", async () => {
+    test.each([
+      ":",
+      "trap '' HUP; :",
+      "(trap '' TERM; :)",
+      "stop() { trap '' TERM; kill 0; }; trap stop INT; :",
+    ])("the script's trap for SIGTERM waits for the parts of a pipe after %j", async (start) => {
       const part = `sh -c 'trap "sleep 0.1; echo saved >&3" TERM; kill 0'`;
-      const script = `exec 3>&1; trap 'echo cleaned; exit' TERM; : | ${part}`;
+      const script = `exec 3>&1; trap 'echo cleaned; exit' TERM; ${start} | ${part}`;
 
       expect((await run(script, env)).stdout).toBe("saved\ncleaned\n");
     });
 
-    test("the parts of a pipe ignore SIGTERM if the script does", async () => {
-      const ran = await run("trap '' TERM; sh -c 'kill 0; echo 1' | cat", env);
+    test.each([
+      "trap '' TERM; sh -c 'kill 0; echo 1' | cat",
+      "shield() { trap '' INT 15; }; shield; sh -c 'kill 0; echo 1' | cat",
+      "trap : TERM; (trap '' TERM; sh -c 'kill 0; echo 1' | cat)",
+    ])("the parts of the pipe ignore SIGTERM in %j", async (script) => {
+      const ran = await run(script, env);
 
       expect(ran).toEqual({ exitCode: 0, stdout: "1\n" });
     });
