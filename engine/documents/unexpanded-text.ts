@@ -1,3 +1,4 @@
+import { codeArguments } from "../model/job-fields/code-readers.ts";
 import type { FieldCheck } from "./checks.ts";
 import type { Fields } from "./document-error.ts";
 import { mapping } from "./flows/each-job.ts";
@@ -8,7 +9,7 @@ const VARIABLE = /(?<![\\$])\$(?:\{(\w+)\}|([A-Za-z_]\w*))/g;
 const WELL_KNOWN = /^(?:HOME|PATH|PWD|USER|LOGNAME|TMPDIR|HOSTNAME|NL_\w+|XDG_\w+)$/;
 const OWN_VARIABLE = /(?<![\\$])\$(?:NL_[A-Z_]+|\{NL_[A-Z_]+\})/;
 /** In a path or an option. A word with other spaces may be a script, and `HOST:` may expand it. */
-const DATE_IN_NAME = /^(?![\w.@-]+:(?!\/\/))\S*?(\$\(date [^)]+\)|`date [^`]+`)\S*$/;
+const DATE_IN_NAME = /^(?![\w.@-]+:(?!\/\/))\S*?(?<![\\$])(\$\(date [^)]+\)|`date [^`]+`)\S*$/;
 /** The dynamic linker and awk expand these. */
 const OF_OTHER_PROGRAMS = /^(?:ORIGIN|NF|NR)$/;
 /** Variables whose value is read by a shell, or is a single character. A template sets `NL_…`. */
@@ -52,8 +53,9 @@ export function unexpandedArgument(job: Fields): FieldCheck[] {
   const words = ownWords(job);
   const script = words.join(" ");
   if (EXPANDS_VALUES.test(script)) return [];
+  const isCode = (at: number): boolean => codeArguments(words).some(({ index }) => index === at);
   const dates = words.map((word) => DATE_IN_NAME.exec(word)?.[1]);
-  const text = OWN_VARIABLE.exec(script)?.[0] ?? dates.find(Boolean);
+  const text = OWN_VARIABLE.exec(script)?.[0] ?? dates.find((date, at) => date && !isCode(at));
   if (text === undefined) return [];
   const sentence = `${text} stays text, because no shell reads the command; use run: in a file, or --shell`;
   return [{ name: "unexpanded-text", path: ["command"], sentence }];
