@@ -214,10 +214,18 @@ test.each([
   ["while IFS= read -r x; do echo $x | gzip; done", 2],
   ["while read x; do echo $x; done <list", 0],
   ["ls | while read x; do echo $x; done", 0],
+  ["coproc ls; while read -r -u $COPROC x; do echo $x; done", 0],
+  ["ls | load --from=/dev/stdin", 0],
 ])("with an unread input, the script %j exits with %d", async (script, code) => {
   const ran = await repository.nl(["run", "-d", "--", "sh", "-c", script], { inIsUnread: true });
 
   expect([ran.code, ran.err.includes("while read")]).toEqual([code, code !== 0]);
+});
+
+test("with an unread input, the argument of an entrypoint is no program", async () => {
+  const words = "submit --image tool --entrypoint tool -- sort".split(" ");
+
+  expect((await repository.nl(words, { inIsUnread: true })).code).toBe(0);
 });
 
 const SCRIPTS = {
@@ -271,6 +279,11 @@ test.each([
   [". ./settings; echo $DRY_RUN", {}, false],
   ["ssh host 'echo $DRY_RUN'", {}, false],
   ['ssh host "echo \\$DRY_RUN"', {}, false],
+  ["purge # ignores $DRY_RUN", {}, false],
+  [undefined, { command: ["nice", "bash", "-c", "echo $DRY_RUN"] }, true],
+  [undefined, { command: ["ssh", "host", "echo $DRY_RUN"] }, false],
+  [undefined, { command: ["docker", "exec", "db", "sh", "-c", "echo $DRY_RUN"] }, false],
+  [undefined, { command: ["jq", "-n", "--arg", "DRY_RUN", "1", "$DRY_RUN"] }, false],
   ["echo $UNSET $USER $PATH $NL_JOB_ID # $EMPTY", {}, false],
 ])("a file with here and the script %j, %j is rejected: %p", async (run, more, isRejected) => {
   const env = { DRY_RUN: "1", EMPTY: "", USER: "ci", PATH: "/bin", NL_JOB_ID: "outer" };

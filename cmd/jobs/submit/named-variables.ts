@@ -1,3 +1,4 @@
+import { codeArguments } from "../../../engine/model/job-fields/code-readers.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { isProxyVariable } from "../../../engine/model/node/proxy-variables.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
@@ -10,7 +11,7 @@ const OF_SESSION =
 /** A script with one of these can set variables that it does not name. */
 const LOADS_VARIABLES = /(?:^|[\s;&|(])(?:\.|source|eval)\s|\bexport\s+"?[$`]|dotenv/;
 /** Another shell expands these, as after `ssh HOST` or `docker exec`. */
-const UNEXPANDED = /\\.|"(?:\\.|[^"\\])*"|'[^']*'|<<-?\s*['"\\][\s\S]*|^\s*#.*/gm;
+const UNEXPANDED = /\\.|"(?:\\.|[^"\\])*"|'[^']*'|<<-?\s*['"\\][\s\S]*|(?<!\S)#.*/g;
 
 /** Those of the caller's variables that the code reads, and that the job does not get. */
 export function lackingVariables(
@@ -26,12 +27,13 @@ export function lackingVariables(
 }
 
 /**
- * A file's job does not get the caller's environment. Throws if its own text reads a variable that
+ * A file's job does not get the caller's environment. Throws if its own script reads a variable that
  * only the caller has. The programs that it starts read many that the file need not know of.
  */
 export function rejectUnpassedVariables(spec: JobSpec, { args, world }: CallerContext): void {
   if (spec.here === "" || spec.callerEnv || !hasUsedShell(args)) return;
-  const text = spec.command.join("\n");
+  const scripts = codeArguments(spec.command).filter(({ isScript }) => isScript);
+  const text = scripts.map(({ index }) => spec.command[index]).join("\n");
   if (LOADS_VARIABLES.test(text)) return;
   const code = text.replace(UNEXPANDED, (part) =>
     part[0] === '"' ? part.replace(/\\./g, "") : "",

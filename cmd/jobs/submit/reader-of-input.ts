@@ -4,7 +4,8 @@ import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { readScript } from "./read-script.ts";
 
 /** A loop has no other input if no pipe precedes it, it is in no function, and nothing is redirected. */
-const LOOP_OVER_INPUT = /^(?:(?!\(\s*\)|function\s)[^|<])*?\bwhile\s+(?:\w+=\S*\s+)?read\s[^<]*$/;
+const LOOP_OVER_INPUT =
+  /^(?:(?!\(\s*\)|function\s)[^|<])*?\bwhile\s+(?:\w+=\S*\s+)?read\s(?![^;\n]*-\w*u)[^<]*$/;
 /** A script file can serve several purposes, so its loop counts only if nothing can bypass it. */
 const BYPASSED_LOOP = /(?:\b(?:if|case|exit|exec)\s|&&)[\s\S]*\bwhile\s+(?:\w+=\S*\s+)?read\s/;
 const SHELL = /^(?:ba|da|a|z|k)?sh$/;
@@ -26,14 +27,15 @@ const READERS: readonly (readonly [program: RegExp, args: RegExp])[] = [
  * Names what is certain to read the job's standard input, or null. Most of these take an error for
  * the end of the input, and succeed. `upload` is the directory that the job gets a copy of.
  */
-export function readerOfInput({ command, here }: JobSpec, upload?: string): string | null {
+export function readerOfInput(spec: JobSpec, upload?: string): string | null {
+  const command = [...spec.entrypoint.filter(Boolean), ...spec.command];
   const [first = "", ...rest] = command;
   const program = programOf(first);
   const args = rest.map((word) => ` ${word.replace(/\s/g, "_")}`).join("");
   const isReader = READERS.some(([name, words]) => name.test(program) && words.test(args));
-  if (isReader || /[ =]\/dev\/stdin(?: |$)/.test(args)) return program;
+  if (isReader || rest.some((word) => /^(?:\S*=)?\/dev\/stdin$/.test(word))) return program;
   if (LOOP_OVER_INPUT.test(command.join(" "))) return "the command's `while read`";
-  const directory = here || upload;
+  const directory = spec.here || upload;
   const file = scriptFileOf(command);
   if (directory === undefined || file === undefined) return null;
   const code = readScript(resolve(directory, file)).replace(/^\s*#.*/gm, "");
