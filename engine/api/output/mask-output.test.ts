@@ -95,6 +95,8 @@ test.each([
   ['{"private_key": "line-one\\nline-two"}', "line-two", "***"],
   ["export DB_PASSWORD=swordfish\nHOST=database", "app:swordfish@database", "app:***@database"],
   ["API_KEY='sword fish'", "sword fish", "***"],
+  ["HOST=db\nDB_PASSWORD=Xy7&kL;pq2Z\r\n", "db Xy7&kL;pq2Z", "db ***"],
+  ["db:\n  password: correct horse battery\n", "correct horse battery", "***"],
   ["Server=database;Pwd=swordfish;", "database swordfish", "database ***"],
   ["postgres://reporting:sword%2Ffish@db/x", "sword%2Ffish sword/fish", "*** ***"],
   ['{"token_uri":"https://example.com"}', "https://example.com", "https://example.com"],

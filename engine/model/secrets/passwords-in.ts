@@ -8,6 +8,11 @@ const FIELD = new RegExp(
   String.raw`(?:${NAME})["']?[ \t]{0,9}[=:][ \t]{0,9}(?:("(?:[^"\\]|\\.)*")|'([^']*)'|([^\s"';&]+))`,
   "gi",
 );
+/** In a file of variables or in YAML, only the end of the line ends a value without quotes. */
+const LINE = new RegExp(
+  String.raw`^[ \t]*(?:export )?[\w.-]*(?:${NAME})[ \t]{0,9}[=:][ \t]{0,9}([^\s"'].*)`,
+  "gim",
+);
 const IN_URL = /:\/\/[^\s:/@]*:([^\s/@]+)@/g;
 
 /**
@@ -19,9 +24,10 @@ export function passwordsIn(text: string): readonly string[] {
   const fields = [...text.matchAll(FIELD)].flatMap(([, json, quoted, bare]) =>
     json === undefined ? [quoted ?? bare] : [json.slice(1, -1), tryParseJson(json)],
   );
+  const ofLines = [...text.matchAll(LINE)].map(([, value]) => value);
   const ofUrls = [...text.matchAll(IN_URL)].flatMap(([, encoded = ""]) => [
     encoded,
     orNull(() => decodeURIComponent(encoded)),
   ]);
-  return [...new Set([...fields, ...ofUrls].filter((one) => typeof one === "string"))];
+  return [...new Set([...fields, ...ofLines, ...ofUrls].filter((one) => typeof one === "string"))];
 }
