@@ -114,7 +114,8 @@ async function planFiles(
   const options = { takeOver: args["take-over"] === true, prune: args.prune ?? null };
   // Nothing changes between the two steps that need the list.
   let listed: ReturnType<Client["listSchedules"]> | undefined;
-  const reader = { ...client, listSchedules: () => (listed ??= client.listSchedules()) };
+  const listSchedules = () => (listed ??= client.listSchedules({ definitionsOnly: true }));
+  const reader = { ...client, listSchedules };
   const zoned = await withZones(reader, files, world);
   const omitsNewValues = !args["dry-run"] && isForPeople(outputFormat(args));
   const steps = await plan(reader, zoned, { ...options, shell: world.env, omitsNewValues });

@@ -103,7 +103,7 @@ async function flowNames(client: Client): Promise<readonly string[]> {
 }
 
 async function scheduleNames(client: Client): Promise<readonly string[]> {
-  const listed = await client.listSchedules();
+  const listed = await client.listSchedules({ definitionsOnly: true });
   return listed.ok
     ? listed.value.schedules.flatMap(({ definition }) => definition?.name ?? [])
     : [];

@@ -21,18 +21,18 @@ import { startsOnResume } from "./edits/resume-effects.ts";
 import { missingSchedule, recordedChanges } from "./recorded-changes.ts";
 import { mayListFiles } from "./remark-messages.ts";
 import { scheduleHistory } from "./schedule-history.ts";
-import { scheduleMessage } from "./schedule-message.ts";
+import { outlineMessage, scheduleMessage } from "./schedule-message.ts";
 import { visibleOrigin } from "./schedule-origin.ts";
 import { owedRuns, waitingRun } from "./waiting-run.ts";
 
 const NEXT_MAX = 1_000;
 const HISTORY_DEFAULT = 20;
 
-export const listSchedules = withView<"listSchedules">(({ caller, view }) => {
+export const listSchedules = withView<"listSchedules">(({ caller, view, request }) => {
   const schedules = [...view.records(SCHEDULE).values()]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
     .map((schedule) => ({
-      ...scheduleMessage(schedule, view, "names"),
+      ...(request.definitionsOnly ? outlineMessage(schedule) : scheduleMessage(schedule, view, "names")),
       ...visibleOrigin(caller, schedule),
     }));
   return ok({ schedules, index: view.appliedIndex });

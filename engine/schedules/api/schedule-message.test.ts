@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { minute, TestSchedule } from "../../state/testing/test-schedule.ts";
-import { scheduleMessage } from "./schedule-message.ts";
+import { outlineMessage, scheduleMessage } from "./schedule-message.ts";
 
 test("a schedule's runs are listed by due time, including queued runs that started late", () => {
   const cluster = new TestSchedule({ overlap: "queue" });
@@ -11,4 +11,14 @@ test("a schedule's runs are listed by due time, including queued runs that start
   const { history } = scheduleMessage(cluster.schedule, cluster.state, "names");
 
   expect(history.map(({ instant }) => instant)).toEqual([1, 2, 3].map(minute));
+});
+
+test("an outline has the definition and the owner of a listed schedule, but not its runs", () => {
+  const cluster = new TestSchedule({});
+  cluster.fire(1);
+  const { definition, principal, updatedAt } = scheduleMessage(cluster.schedule, cluster.state, "names");
+
+  const outline = outlineMessage(cluster.schedule);
+
+  expect(outline).toMatchObject({ definition, principal, updatedAt, history: [] });
 });

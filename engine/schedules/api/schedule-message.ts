@@ -61,6 +61,14 @@ export const scheduleMessage = (
   ...stateFields(scheduleState(view, schedule)),
 });
 
+/** A listed schedule without its state, which costs more than the rest. */
+export const outlineMessage = (schedule: Schedule): ScheduleMessage => ({
+  ...ScheduleMessage.create(),
+  definition: definitionMessage(schedule, "names"),
+  principal: schedule.principal,
+  updatedAt: schedule.updatedAt,
+});
+
 const stateFields = ({ state, reason }: StateFinding) => ({
   state,
   stateReason: reason || undefined,

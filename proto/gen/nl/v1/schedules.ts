@@ -233,6 +233,8 @@ export interface RunEffect_Claim {
 }
 
 export interface ListSchedulesRequest {
+  /** Omit each schedule's state, runs and alerts. 1.6.0 ignores it. */
+  definitionsOnly?: boolean | undefined;
 }
 
 export interface ListSchedulesResponse {
@@ -2075,11 +2077,14 @@ export const RunEffect_Claim: MessageFns<RunEffect_Claim> = {
 };
 
 function createBaseListSchedulesRequest(): ListSchedulesRequest {
-  return {};
+  return { definitionsOnly: undefined };
 }
 
 export const ListSchedulesRequest: MessageFns<ListSchedulesRequest> = {
-  encode(_: ListSchedulesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: ListSchedulesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.definitionsOnly !== undefined) {
+      writer.uint32(8).bool(message.definitionsOnly);
+    }
     return writer;
   },
 
@@ -2096,6 +2101,14 @@ export const ListSchedulesRequest: MessageFns<ListSchedulesRequest> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.definitionsOnly = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2111,8 +2124,9 @@ export const ListSchedulesRequest: MessageFns<ListSchedulesRequest> = {
   create(base?: DeepPartial<ListSchedulesRequest>): ListSchedulesRequest {
     return ListSchedulesRequest.fromPartial(base ?? {});
   },
-  fromPartial(_: DeepPartial<ListSchedulesRequest>): ListSchedulesRequest {
+  fromPartial(object: DeepPartial<ListSchedulesRequest>): ListSchedulesRequest {
     const message = createBaseListSchedulesRequest();
+    message.definitionsOnly = object.definitionsOnly ?? undefined;
     return message;
   },
 };
