@@ -5,6 +5,7 @@ import { flowRejection } from "../../api/flows/flow-rejection.ts";
 import { admitSpec } from "../../api/jobs/submit/admit-spec.ts";
 import { rejectNotified } from "../../api/jobs/submit/submit-job.ts";
 import type { ApiContext } from "../../api/pipeline/context.ts";
+import { toBytes } from "../../lib/bytes/to-bytes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { secretsOf } from "../../model/job-spec.ts";
@@ -28,7 +29,7 @@ export function admitJobs(
   const admitted: ScheduledJob[] = [];
   const specs: NamedSpec[] = [];
   for (const { name, spec } of jobs) {
-    const bytes = spec === undefined ? new Uint8Array() : SpecMessage.encode(spec).finish();
+    const bytes = spec === undefined ? new Uint8Array() : toBytes(SpecMessage, spec);
     const one = admit(bytes, replica.view.featureLevel, defaults);
     if (!one.ok) return err({ ...one.error, message: `job ${name}: ${one.error.message}` });
     const { canonical, secrets, notified } = one.value;

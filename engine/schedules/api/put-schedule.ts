@@ -89,13 +89,14 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
   const earlier = new Set(dryRun ? others?.names : []);
   const principal = authorOf(owner.principal);
   const { change, fields } = compareSchedule(view, body, principal);
+  const stored = asStored(body, change, known);
   // Also for a dry run, which proposes nothing.
   const rejection =
     rejectProject(body.project) ??
     rejectOrigin(body.origin) ??
     rejectWithoutProject(caller, body, known) ??
     rejectSize(body) ??
-    rejectKeep(view, body, context.memory.proposedSchedules) ??
+    rejectKeep(view, stored, context.memory.proposedSchedules) ??
     rejectOverLimit(view, owner, body) ??
     rejectAccess(view, owner, { body, change }) ??
     undeliverable ??
@@ -107,7 +108,7 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
   if (failed !== null) return err(failed);
   const previousOwner = change === "same" ? "" : previousOwnerOf(known, principal);
   const { dropped, effects } = editEffects(view, {
-    body: asStored(body, change, known),
+    body: stored,
     principal,
     now: context.replica.clockTime(),
     planned: earlier,

@@ -32,7 +32,9 @@ export const listSchedules = withView<"listSchedules">(({ caller, view, request 
   const schedules = [...view.records(SCHEDULE).values()]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
     .map((schedule) => ({
-      ...(request.definitionsOnly ? outlineMessage(schedule) : scheduleMessage(schedule, view, "names")),
+      ...(request.definitionsOnly
+        ? outlineMessage(schedule)
+        : scheduleMessage(schedule, view, "names")),
       ...visibleOrigin(caller, schedule),
     }));
   return ok({ schedules, index: view.appliedIndex });

@@ -16,7 +16,11 @@ test("a schedule's runs are listed by due time, including queued runs that start
 test("an outline has the definition and the owner of a listed schedule, but not its runs", () => {
   const cluster = new TestSchedule({});
   cluster.fire(1);
-  const { definition, principal, updatedAt } = scheduleMessage(cluster.schedule, cluster.state, "names");
+  const { definition, principal, updatedAt } = scheduleMessage(
+    cluster.schedule,
+    cluster.state,
+    "names",
+  );
 
   const outline = outlineMessage(cluster.schedule);
 

@@ -1,4 +1,5 @@
 import { JobSpec as WireSpec } from "../../../proto/gen/nl/v1/spec.ts";
+import { toBytes } from "../../lib/bytes/to-bytes.ts";
 import { err, orNull, type Result } from "../../lib/result.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { specFromMessage, specToMessage } from "../../model/wire/spec-message.ts";
@@ -6,8 +7,9 @@ import { specFromMessage, specToMessage } from "../../model/wire/spec-message.ts
 /** The canonical bytes of a spec: maps are written in key order, so equal specs give equal bytes. */
 export function encodeSpec(spec: JobSpec): Uint8Array {
   const message = specToMessage(spec);
-  const { env, labels } = message;
-  return WireSpec.encode({ ...message, env: sorted(env), labels: sorted(labels) }).finish();
+  message.env = sorted(message.env);
+  message.labels = sorted(message.labels);
+  return toBytes(WireSpec, message);
 }
 
 /** The error is one sentence. Decoding is not validation: `engine/documents` has the schema. */
