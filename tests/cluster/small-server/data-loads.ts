@@ -1,6 +1,7 @@
 import { expect } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { GrpcClient } from "../../../engine/client/grpc-client.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
 import { job, specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { until } from "../harness/until.ts";
@@ -11,6 +12,13 @@ import { WAITS } from "./table-loads.ts";
 /** More than the server has. Data that is streamed needs no more memory at its limit of 10 GiB. */
 const STREAMED_BYTES = 600 * MIB;
 const AT_ONCE = 200;
+
+/** Distinct jobs of almost 4 MiB in total, which no node can run. */
+const largeBatch = (i: number) =>
+  Array.from({ length: 33 }, (_, at) => 100 * i + at + 1).map((number) => ({
+    jobId: job(number),
+    spec: specWith({ require: ["disk=no"], env: { A: `${number}`.padEnd(120_000, "x") } }),
+  }));
 
 async function submit(server: SmallServer, document: object): Promise<string> {
   const { code, stdout, stderr } = await server.attempt(
@@ -113,19 +121,30 @@ export const DATA_LOADS = {
   },
 
   async "gRPC requests of the largest size"(server) {
-    const submitted = (number: number) => ({
-      jobId: job(number),
-      spec: specWith({ require: ["disk=no"], env: { A: `${number}`.padEnd(120_000, "x") } }),
-    });
-    const batch = (i: number) => Array.from({ length: 33 }, (_, at) => submitted(100 * i + at + 1));
     const send = async (i: number): Promise<string> => {
-      const answers = await server.client.submitJobs(batch(i));
+      const answers = await server.client.submitJobs(largeBatch(i));
       if (!answers.ok) return answers.error.message;
       return answers.value.find(({ failure }) => failure)?.failure?.message ?? "";
     };
     // Most of these are rejected as overloaded.
     await Promise.all(Array.from({ length: AT_ONCE }, (_, i) => send(i)));
     await fill("batches", { countMax: AT_ONCE, until: /memory budget/, atOnce: 4 }, send);
+  },
+
+  async "submit streams"(server) {
+    const clients = Array.from({ length: AT_ONCE }, () => server.cluster.client());
+    // Otherwise the handshakes would spread the load.
+    for (const client of clients) expect((await client.getStatus()).ok).toBe(true);
+    const send = async (client: GrpcClient, i: number): Promise<readonly string[]> => {
+      const stream = client.submitStream();
+      const answers = await Promise.all(largeBatch(i).map((one) => stream.submit(one)));
+      stream.close();
+      client.close();
+      return answers.map((one) => (one.ok ? one.value.failure : one.error)?.message ?? "accepted");
+    };
+    const answers = (await Promise.all(clients.map(send))).flat();
+    expect(answers).toContain("accepted");
+    expect(answers).toContainEqual(expect.stringContaining("memory budget"));
   },
 
   async "waiters and followers"(server) {
