@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { CORE } from "./guarded-paths.ts";
@@ -43,7 +43,7 @@ function passesOf(parts: readonly Part[], secondsOf: (part: Part) => number | nu
 const real = open(join(ROOT, RECORD_PATH));
 
 // The hosted workflow deletes the record.
-describe.skipIf(PARTS.some((part) => real.secondsOf(part) === null))("with the real times", () => {
+describe.skipIf(!existsSync(join(ROOT, RECORD_PATH)))("with the real times", () => {
   const parts = PARTS.map((part): Part => {
     if (part.kind !== "files") return part;
     const paths = part.paths();
