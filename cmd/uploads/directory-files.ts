@@ -1,7 +1,9 @@
 import { isUtf8 } from "node:buffer";
 import { lstatSync, readdirSync, readlinkSync, type Stats } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { isRepositoryRoot, type Repository, readRepository } from "./git-repository.ts";
 import {
@@ -147,11 +149,13 @@ class Walk {
     const isTracked = scope.repository.tracked.has(path);
     // No rule applies to a tracked file, and most files are tracked.
     const isExempt = isTracked && !stats.isDirectory();
-    const matches = !isExempt && (isInIgnored || isIgnored(scope.rules, path, stats.isDirectory()));
+    const isMatched = (): boolean =>
+      isInIgnored || isIgnored(scope.rules, path, stats.isDirectory());
+    const matches = !isExempt && isMatched();
     if (path.endsWith("/.git") || (matches && !isTracked)) this.#ignored.push(this.#nameOf(path));
-    else if (typeof exact !== "string") this.#omit(path, "the name is not UTF-8");
+    else if (typeof exact !== "string") this.#notUtf8(path, "name", isMatched);
     else if (stats.isDirectory()) this.#subdirectory({ path, stats }, scope, matches);
-    else if (stats.isSymbolicLink()) this.#link({ path, stats });
+    else if (stats.isSymbolicLink()) this.#link({ path, stats }, isMatched);
     else if (stats.isFile()) this.#add({ path, stats });
     else this.#omit(path, "a socket, FIFO or device");
   }
@@ -178,13 +182,25 @@ class Walk {
     this.#omit(`${directory}*`, "the submodule is not initialized: git submodule update --init");
   }
 
-  #link({ path, stats }: Entry): void {
+  #link({ path, stats }: Entry, isMatched: () => boolean): void {
     const target = readlinkSync(path, "buffer");
     if (isUtf8(target)) {
       if (join(dirname(this.#nameOf(path)), `${target}/`).startsWith("../"))
         this.#outwardLinks.push(this.#nameOf(path));
       this.#add({ path, stats });
-    } else this.#omit(path, "the target is not UTF-8");
+    } else this.#notUtf8(path, "target", isMatched);
+  }
+
+  /** Throws unless an ignore rule matches. Here, a rule also excludes a tracked file. */
+  #notUtf8(path: string, part: "name" | "target", isMatched: () => boolean): void {
+    if (!isMatched()) {
+      throw nlFailure(
+        "invalid_argument",
+        `upload: ${cleanLine(path)} cannot be sent: its ${part} is not UTF-8`,
+        "rename it, list it in .gitignore with * for the invalid bytes, or upload a tar archive",
+      );
+    }
+    this.#omit(path, `the ${part} is not UTF-8`);
   }
 
   #add({ path, stats }: Entry): void {

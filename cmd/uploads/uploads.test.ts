@@ -264,15 +264,33 @@ test("names what cannot be sent, and prints the size on a terminal", async () =>
   write("a", "");
   write("debug.log", "");
   write(".gitignore", "*.log\n");
-  shell(`mkfifo pipe; mkdir empty; touch "$(printf 'caf\\351\\033')"`);
+  shell(`mkfifo pipe; mkdir empty`);
 
   const names = await sent(at("source"), { errIsTerminal: true });
 
   expect(names).toEqual([".gitignore", "a", "empty/"]);
-  expect(printed).toMatch(/left out caf\S* \(the name is not UTF-8\)\n/);
   expect(printed).toContain("left out pipe (a socket, FIFO or device)\n");
   expect(printed).toMatch(/: [\d.]+ KiB, 2 files, 1 ignored\n/);
   expect(printed).not.toContain("debug.log");
+});
+
+describe.each([
+  ["a file", 'touch "$name"', "caf\ufffd", "name"],
+  ["a directory", 'mkdir "$name"; touch "$name/a"', "caf\ufffd", "name"],
+  ["a tracked file", 'touch "$name"; git init -q; git add .', "caf\ufffd", "name"],
+  ["a tracked link", 'ln -s "$name" cafe; git init -q; git add .', "cafe", "target"],
+])("%s that is not UTF-8", (_, create, shown, part) => {
+  beforeEach(() => shell(`name=$(printf 'caf\\351'); touch café.csv; ${create}`));
+
+  test("is named, and nothing is sent", async () => {
+    await expect(sent(at("source"))).rejects.toThrow(`${shown} cannot be sent: its ${part} is not`);
+  });
+
+  test("can be ignored", async () => {
+    write(".gitignore", "caf?\n");
+
+    expect(await sent(at("source"))).toEqual([".gitignore", "café.csv"]);
+  });
 });
 
 test("without a terminal, prints the size only of an empty or a large upload", async () => {
