@@ -31,21 +31,40 @@ type VariableUse = { readonly target: string | undefined; readonly source: strin
 /** The file descriptors for the exit codes of a pipe's parts, and for its output. */
 type Descriptors = { readonly codes: string; readonly output: string };
 
+/** What the script does with a pipe's exit code. */
+type PipeUse = {
+  readonly isTested: boolean;
+  /** The pipe's line, if a failure before its last part stops the script. */
+  readonly stopLine: number | null;
+};
+
+/** By this exit code, `nl_pipe` passes a failure before the last part to `nl_stop`. */
+const STOP_CODE = 199;
+const STOPPED =
+  "a part of the pipe before && failed; to ignore its exit code, write { COMMAND || true; } | ...";
+
 /**
  * - `nl_part NUMBER PATTERN FD` reports the exit code of its subshell, as 0 if it matches, and keeps
  *   `$?`. It sets a trap, because `||` would turn off `-e` in the functions that the part calls.
- * - `nl_pipe COUNT` reads those reports, and returns the code of the last part that has failed. Only
- *   a killed part reports nothing. It outlasts SIGTERM, so that the script still waits for the parts.
+ * - `nl_pipe COUNT LAST` reads those reports, and returns the code of the last part that has failed.
+ *   Under `-e`, that is `STOP_CODE` for a part before LAST. Only a killed part reports nothing.
+ *   It outlasts SIGTERM, so that the script still waits for the parts.
+ * - `nl_stop LINE` ends the script after `STOP_CODE`, and otherwise keeps `$?`.
  * - `nl_grep` is a function, so that a failed redirection, which also gives 1, stays a failure.
+ *   The space in its alias makes the shell expand an alias for the next word.
  */
 const FUNCTIONS = [
   'nl_part() { set -- "$?" "$@"; trap : TERM; trap "{ nl_code=\\$?; case \\$nl_code in $3) nl_code=0;; esac;',
   'command echo $2 \\"\\$nl_code\\" >&$4; exit 0; } 2>/dev/null" EXIT; return "$1"; };',
-  'nl_pipe() { trap "" TERM; set -- "$1" 0 0; while [ "$1" != 0 ]; do',
+  'nl_pipe() { trap "" TERM; nl_last=$2; set -- "$1" 0 0; while [ "$1" != 0 ]; do',
   'IFS=" " read -r nl_at nl_code || return 137;',
   'if [ "$nl_code" != 0 ] && [ "$nl_at" -gt "$2" ]; then set -- "$1" "$nl_at" "$nl_code"; fi;',
-  'set -- "$(($1 - 1))" "$2" "$3"; done; return "$3"; };',
-  'nl_grep() { "$@" || { set -- "$?"; [ "$1" = 1 ] || return "$1"; }; }; ',
+  'set -- "$(($1 - 1))" "$2" "$3"; done;',
+  `case $-:$2 in *e*:[1-9]*) [ "$2" -ge "$nl_last" ] || return ${STOP_CODE};; esac; return "$3"; };`,
+  `nl_stop() { set -- "$?" "$1"; [ "$1" = ${STOP_CODE} ] || return "$1";`,
+  `command echo "nl: line $2: ${STOPPED}" >&2; exit 1; };`,
+  'nl_grep() { "$@" || { set -- "$?"; [ "$1" = 1 ] || return "$1"; }; };',
+  'alias nl_grep="nl_grep " 2>/dev/null || :; ',
 ].join(" ");
 /** A part's trap would end the script's own `trap "" TERM`. */
 const FUNCTIONS_IF_IGNORED = FUNCTIONS.replace("trap : TERM; ", "");
@@ -91,12 +110,18 @@ export function withPipeRules(script: string): PipedScript | null {
     ...readAsPipeStatus(all, script),
   ]);
   const pipes = all.filter(({ node }) => !unchecked.has(node));
+  const stopping = new Set(nodes.flatMap((node) => unhandledIn(node, tested)));
+  const purposeOf = ({ node, positionOf }: Located): PipeUse => ({
+    isTested: tested.has(node),
+    stopLine: stopping.has(node) ? script.slice(0, positionOf(node.pos)).split("\n").length : null,
+  });
   const guards = pipes.flatMap(guardsAsIf);
   // A guard's `if` encloses the pipes that start or end where it does.
   const insertions = [
     ...located.flatMap(passingFunctions),
+    ...located.flatMap(reopeningOutput),
     ...guards.map(({ opening }) => opening),
-    ...pipes.flatMap((pipe) => insertionsFor(pipe, tested.has(pipe.node), descriptors)),
+    ...pipes.flatMap((pipe) => insertionsFor(pipe, purposeOf(pipe), descriptors)),
     ...guards.flatMap(({ closings }) => closings),
   ];
   const functions = ignoresTerm(located, pipes) ? FUNCTIONS_IF_IGNORED : FUNCTIONS;
@@ -156,7 +181,13 @@ function passingFunctions({ node, positionOf }: Located): readonly Insertion[] {
   if (node.type !== "Command" || !/^(?:export|declare|typeset)$/.test(nameOf(node))) return [];
   const [option, last] = [node.args[0], node.args.slice(1).at(-1)];
   if (last === undefined || !/^-x?fx?$/.test(option?.text ?? "")) return [];
-  return [{ position: positionOf(last.end), text: " nl_part nl_pipe nl_grep" }];
+  return [{ position: positionOf(last.end), text: " nl_part nl_pipe nl_stop nl_grep" }];
+}
+
+/** A pipe must copy the output's descriptor. Writes to a read-only one fail as to a closed one. */
+function reopeningOutput({ node, positionOf }: Located): readonly Insertion[] {
+  if (node.type !== "Redirect" || node.operator !== ">&" || node.target?.value !== "-") return [];
+  return isOfOutput(node) ? [{ position: positionOf(node.end), text: " 1</dev/null" }] : [];
 }
 
 const hasErrors = (node: SyntaxNode): boolean =>
@@ -177,11 +208,21 @@ function freeDescriptors(script: string): Descriptors | null {
  * nothing, and `kill $!` would miss a pipe in the background. Only `wait PID` reads its exit code.
  */
 function uncheckedNodes(nodes: readonly SyntaxNode[]): readonly SyntaxNode[] {
-  const isAwaited = nodes.some((node) => isCall(node, "wait") && node.args.length > 0);
+  const ignored = new Set(nodes.flatMap(beforeOrTrue));
+  const isAwaited = nodes.some(
+    (node) => isCall(node, "wait") && node.args.length > 0 && !ignored.has(node),
+  );
   return nodes.flatMap((node): readonly SyntaxNode[] => {
     if (node.type === "Statement") return node.background && !isAwaited ? [node.command] : [];
     return node.type === "Pipeline" && isCall(node.commands[0], "jobs") ? [node] : [];
   });
+}
+
+/** The command of `COMMAND || true`. */
+function beforeOrTrue(node: SyntaxNode): readonly SyntaxNode[] {
+  if (node.type !== "AndOr" || node.operators.join() !== "||") return [];
+  const isTrue = isCall(node.commands[1], "true") || isCall(node.commands[1], ":");
+  return isTrue ? node.commands.slice(0, 1) : [];
 }
 
 /** The background commands of a list that a later statement of that list always kills. */
@@ -237,10 +278,11 @@ function testedNodes(nodes: readonly SyntaxNode[]): ReadonlySet<SyntaxNode> {
 function conditionsOf(node: SyntaxNode): readonly SyntaxNode[] {
   if (node.type === "If" || node.type === "Elif" || node.type === "While") return [node.clause];
   if (node.type === "AndOr") return node.commands.slice(0, -1);
-  const isNegated =
-    node.type === "Pipeline" && node.prefixes.some(({ type }) => type === "Negation");
-  return isNegated ? [node] : [];
+  return isNegated(node) ? [node] : [];
 }
+
+const isNegated = (node: SyntaxNode): boolean =>
+  node.type === "Pipeline" && node.prefixes.some(({ type }) => type === "Negation");
 
 /** The statements before one that reads `$?`. With `-e`, that is always 0. */
 function readByNext(nodes: readonly SyntaxNode[]): readonly SyntaxNode[] {
@@ -250,6 +292,21 @@ function readByNext(nodes: readonly SyntaxNode[]): readonly SyntaxNode[] {
   return nodes.flatMap((node) => {
     if (node.type !== "Script" && node.type !== "CompoundList") return [];
     return node.commands.filter((_, at) => readsCode(node.commands[at + 1]));
+  });
+}
+
+/**
+ * The pipes of `PIPE && COMMAND` whose failure nothing handles. `-e` ignores it, so the script would
+ * skip COMMAND and succeed (ADR-0242). The last statement of a script gives its exit code anyway.
+ */
+function unhandledIn(list: SyntaxNode, tested: ReadonlySet<SyntaxNode>): readonly SyntaxNode[] {
+  if (list.type !== "Script" && list.type !== "CompoundList") return [];
+  const statements = list.type === "Script" ? list.commands.slice(0, -1) : list.commands;
+  return statements.flatMap(({ command }, at) => {
+    if (command.type !== "AndOr" || tested.has(command) || readsCode(list.commands[at + 1]))
+      return [];
+    const conditions = command.commands.slice(command.operators.lastIndexOf("||") + 1, -1);
+    return conditions.filter((one) => !isNegated(one));
   });
 }
 
@@ -274,15 +331,17 @@ function decidersOf(node: SyntaxNode): readonly SyntaxNode[] {
 
 function writesFile(redirect: Redirection): boolean {
   if (redirect.type !== "Redirect" || !/^&?>/.test(redirect.operator)) return false;
-  const { descriptor, operator, target } = redirect;
-  if (descriptor && !(descriptor.type === "FileDescriptor" && descriptor.value === 1)) return false;
-  return !(operator === ">&" ? /^[12-]$/ : NO_FILE).test(target?.value ?? "");
+  const noFile = redirect.operator === ">&" ? /^[12-]$/ : NO_FILE;
+  return isOfOutput(redirect) && !noFile.test(redirect.target?.value ?? "");
 }
+
+const isOfOutput = ({ descriptor }: Redirection): boolean =>
+  !descriptor || (descriptor.type === "FileDescriptor" && descriptor.value === 1);
 
 /** Pipes the exit codes of the parts to `nl_pipe`, and leads the output around it. */
 function insertionsFor(
   { node, positionOf }: Located<Pipeline>,
-  isTested: boolean,
+  { isTested, stopLine }: PipeUse,
   { codes, output }: Descriptors,
 ): Insertion[] {
   const { commands, prefixes } = node;
@@ -293,8 +352,10 @@ function insertionsFor(
   const allowedBefore = lastDecides ? ANY_CODE : CUT_OFF;
   // Except in bash, `time` is the program of the first part.
   const time = prefixes.slice(-1).find(({ type }) => type === "Time");
+  const [lastNumber, stop] =
+    stopLine === null ? [0, ""] : [commands.length, ` || nl_stop ${stopLine}`];
   // Without the outer braces, a `}` or `fi` that directly follows the pipe would be no keyword.
-  const verdict = ` ) ${codes}>&1 >&${output} ${output}>&- | { nl_pipe ${commands.length}; } 2>/dev/null; } ${output}>&1; } `;
+  const verdict = ` ) ${codes}>&1 >&${output} ${output}>&- | { nl_pipe ${commands.length} ${lastNumber}; } 2>/dev/null; } ${output}>&1${stop}; } `;
   return commands.flatMap((part, index) => {
     const allowed = part === last ? "0" : allowedBefore;
     const report = `{ nl_part ${index + 1} ${allowed} ${codes}; } 2>/dev/null && { :; } 2>/dev/null`;

@@ -105,6 +105,12 @@ test("an item that is a script has the same rules", async () => {
   expect(await codeOf("yes | head -1")).toBe(0);
 });
 
+test("a script that stops at a pipe before && names the line", async () => {
+  const { stdout } = await run("exec 2>&1\nfalse | cat && echo next\necho end");
+
+  expect(stdout).toStartWith("nl: line 2: a part of the pipe before && failed");
+});
+
 test("a pipe needs no other shell than sh", async () => {
   const ran = await run("echo ran; (exit 3) | :", { PATH: onlySh });
 
@@ -241,6 +247,17 @@ for (const shell of ["dash", "bash", "busybox"]) {
       ["(exit 3) | cat & wait $!", 3, ""],
       ["sleep 9 & a=$!; (exit 3) | cat & b=$!; kill $a; wait $b", 3, ""],
       ["(exit 3) | cat & p=$!; kill -0 $p || :; if false; then kill $p; fi; wait $p", 3, ""],
+      ["echo 1 | diff - /dev/null | cat >out && echo next; echo end", 1, ""],
+      ["for n in 1; do : && (exit 3) | cat | cat && echo next; done; echo end", 1, ""],
+      ["(exit 3) | cat && echo next", 3, ""],
+      ["(exit 3) | cat && echo next || echo other; echo end", 0, "other\nend\n"],
+      ["if (exit 3) | cat && echo next; then :; fi; echo end", 0, "end\n"],
+      ["f() { (exit 3) | cat && echo next; }; f || echo $?", 0, "3\n"],
+      ["(exit 3) | cat && :; echo $?", 0, "3\n"],
+      ["! (exit 3) | cat && echo next; echo end", 0, "next\nend\n"],
+      ["set +e; (exit 3) | cat && echo next; echo end", 0, "end\n"],
+      ["exec 3>&1 >&-; (exit 3) | cat", 3, ""],
+      ["(exit 3) | cat & wait $! || exit 4", 4, ""],
       ["exec 7>&1 8>&1; echo 1 | { cat >&7; echo 2 >&8; (exit 3) | cat; }", 3, "1\n2\n"],
       ["exec 3>&1 4>&1 5>&1 6>&1 7>&1 8>&1 9>&1; false | cat", 1, ""],
     ])("%j exits with %d", async (script, exitCode, stdout) => {
@@ -262,6 +279,11 @@ for (const shell of ["dash", "bash", "busybox"]) {
       "trap 'yes | head -1' EXIT; eval 'yes | grep -q y' && echo yes | cat",
       ": | sh -c 'echo $$ >pid' & wait; [ $! = $(cat pid) ]",
       `: | sh -c 'echo $$ >pid' & p=$!; wait; [ $p = $(cat pid) ]; kill "$p" || wait $p || :`,
+      `: | sh -c 'echo $$ >pid' & p=$!; f() { kill $p || :; wait $p || true; }; wait; f; [ $p = $(cat pid) ]`,
+      "alias grep='grep -i'\necho A | grep a | cat",
+      "exec 3>&1 >&-; seq 2 | cat >&3; echo 3 | cat || echo closed >&3",
+      "echo 1 | (cat; exit 4) && echo next; (exit 3) | false && echo next; yes | head -1 && echo end",
+      "f() { : | (exit 4) && echo next; }; f; echo end",
       "f() { echo 1 | (cat) }; if f; then echo 2 | while read n; do echo $n; done fi",
       "echo 1 | ls /proc/self/fd; x=$(: | { sleep 9 >/dev/null 2>&1 & echo $!; }); kill $x",
       "x=$(echo 1 | cat - /dev/fd/3 3<<END\n2\nEND\n); echo $x | cat - <<END\n$x\nEND",
@@ -299,6 +321,7 @@ for (const shell of ["dash", "bash", "busybox"]) {
 
 test.skipIf(Bun.which("bash") === null).each([
   ["f() { echo 1 | grep 1 | cat; }; export -f f; bash -c f", 0, "1\n"],
+  ["f() { : | false && echo next; echo end; }; export -f f; bash -c f 2>&1", 0, "end\n"],
   ['f() { echo 1 | grep 1 | cat; }; bash -c "$(declare -f f | cat); f"', 0, "1\n"],
   ["echo 1 | cat; declare -f absent >/dev/null", 1, "1\n"],
   [`set +e; (exit 3) | tee $(echo out | cat); exit \${PIPESTATUS[0]}`, 3, ""],
