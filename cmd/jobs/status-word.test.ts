@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { LiveCluster, newJobId, specOf, value } from "../../engine/api/testing/live-cluster.ts";
 import type { Client, Job } from "../../engine/client/client.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
-import { err } from "../../engine/lib/result.ts";
+import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import type { World } from "../cli/world.ts";
@@ -49,6 +49,22 @@ test("a completed job is a success, also once it is removed", async () => {
   expect(await status(id)).toEqual({ out: "success\n", err: "" });
   value(await client.removeJob(id));
   expect(await status(id)).toEqual({ out: "success\n", err: "" });
+});
+
+test("a completed job has its note on standard error", async () => {
+  const id = await submit(specOf("echo"), isIn("completed"));
+  const selectJobs: Client["selectJobs"] = async (...request) => {
+    const found = value(await client.selectJobs(...request));
+    const targets = found.targets.map(({ job, ...target }) => ({
+      ...target,
+      job: job && { ...job, detail: "nl stopped a daemon" },
+    }));
+    return ok({ ...found, targets });
+  };
+
+  const printed = await status(id, { selectJobs });
+
+  expect(printed).toEqual({ out: "success\n", err: `nl: ${id} completed: nl stopped a daemon\n` });
 });
 
 test("an unknown job has failed", async () => {

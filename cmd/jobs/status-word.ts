@@ -30,6 +30,8 @@ export async function printStatusWord(
   const { id, state, cause } = await outcomeOf(client, target, context);
   const status = statusForState(state);
   if (status === "failed") world.err(`nl: ${cause}\n`);
+  const note = status === "success" && target.job?.state === state && endSentence(target.job);
+  if (note) world.err(`nl: ${note}\n`);
   world.out(listLine({ id, status }, status, outputFormat(args)));
   return 0;
 }

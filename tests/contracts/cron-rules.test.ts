@@ -120,6 +120,34 @@ describe.skipIf(isMissing("unshare", "perl")).each([
   });
 });
 
+describe.each([
+  ["a job", ""],
+  ["an element", "a"],
+])("a daemon of %s with here", (_, array) => {
+  const lab = labOf(plainSandbox(), cgroups, array);
+
+  test.each([
+    ["work", "control-group", [expect.stringMatching(/\(work\).*kill_mode: process/)]],
+    ["work", "stop", []],
+    ["gpg-agent", "control-group", []],
+    ["ssh", "control-group", []],
+  ] as const)(
+    "named %s fails nothing under %s, and has the notes %j",
+    async (name, killMode, all) => {
+      const notes: string[] = [];
+      const onNote = (note: string): void => void notes.push(note);
+      const script = `ln -s /bin/sleep ${name}; setsid ./${name} 90 >/dev/null 2>&1 &
+      until grep -qx ${name} /proc/$!/comm; do :; done`;
+      const spec = { here: newDirectory(), killMode };
+
+      const { exit } = await lab.run(sh(script), spec, { account, onNote });
+
+      expect([exit.exitCode, exit.killedProcesses ?? []]).toEqual([0, []]);
+      expect(notes).toEqual([...all]);
+    },
+  );
+});
+
 describe("mailto", () => {
   const lab = labOf(plainSandbox(), cgroups);
   const RECORD = 'cd "${0%/*}"; { id -u; printf "%s|" "$@"; } >call; cat >message';

@@ -1,3 +1,5 @@
+import { daemonsNote } from "../../../model/jobs/background-work.ts";
+import type { TaskLaunch } from "../task-driver.ts";
 import { maySignal, processName, sendSignal } from "./process-table.ts";
 import { type IsInSession, sessionWork } from "./session-work.ts";
 
@@ -24,14 +26,16 @@ export const backgroundWaitMillis = (graceMillis: number): number =>
  * pipe does (ADR-0051). The caller kills what remains after TERM.
  */
 export class BackgroundWait {
+  readonly #launch: Pick<TaskLaunch, "spec" | "onNote">;
   readonly #graceMillis: number;
   #isTerminated = false;
   #isShortened = false;
   #isCancelled = false;
   #isWaiting = false;
 
-  constructor(graceMillis: number) {
-    this.#graceMillis = graceMillis;
+  constructor(launch: Pick<TaskLaunch, "spec" | "onNote">) {
+    this.#launch = launch;
+    this.#graceMillis = launch.spec.killGraceMillis;
   }
 
   /**
@@ -47,6 +51,8 @@ export class BackgroundWait {
     await this.#awaitOutput({ ...background, holdsOutput: isAwaited });
     const pids = left();
     const names = sessionWork(pids, isInSession).flatMap((pid) => processName(pid) ?? []);
+    if (!this.#isTerminated && !this.#isCancelled)
+      this.#noteDaemons(pids.filter((pid) => !isInSession(pid)));
     // A second TERM may force a program to quit.
     if (pids.length > 0 && !this.#isTerminated) await this.#terminate(pids, left);
     this.#isWaiting = false;
@@ -74,6 +80,12 @@ export class BackgroundWait {
       if (leftMillis <= 0) break;
       await Bun.sleep(Math.min(pause, leftMillis));
     }
+  }
+
+  #noteDaemons(pids: readonly number[]): void {
+    const names = pids.flatMap((pid) => processName(pid) ?? []);
+    const note = daemonsNote(this.#launch.spec, names);
+    if (note !== null) this.#launch.onNote?.(note);
   }
 
   async #terminate(pids: readonly number[], left: () => readonly number[]): Promise<void> {

@@ -398,7 +398,7 @@ function runningTask(
     startedAtMillis,
   });
   const scratch = sandbox.isNamespace ? watchScratch(launch, () => initBelow(child.pid)) : null;
-  const wait = new BackgroundWait(launch.spec.killGraceMillis);
+  const wait = new BackgroundWait(launch);
   let wasStopped = false;
   const exited = async (): Promise<TaskExit> => {
     const ending = { ...start, ...spawned, tree, wait, wasStopped: () => wasStopped };

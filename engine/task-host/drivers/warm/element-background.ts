@@ -1,10 +1,10 @@
-import type { JobSpec } from "../../../model/job-spec.ts";
 import { needsBackgroundWork } from "../../../model/jobs/background-work.ts";
 import { BackgroundWait } from "../process/background-wait.ts";
 import type { Descendants } from "../process/sandbox-init.ts";
+import type { TaskLaunch } from "../task-driver.ts";
 
 type Options = {
-  readonly spec: JobSpec;
+  readonly launch: TaskLaunch;
   /** Called once, and only if the element leaves processes behind. Returns how to list them. */
   readonly findProcesses: () => Descendants;
   /** Lets the starter end the element. */
@@ -21,7 +21,7 @@ export class ElementBackground {
 
   constructor(options: Options) {
     this.#options = options;
-    this.#wait = new BackgroundWait(options.spec.killGraceMillis);
+    this.#wait = new BackgroundWait(options.launch);
   }
 
   /** Complete before the starter reports the element's end. */
@@ -33,9 +33,9 @@ export class ElementBackground {
     this.#holdsOutput = holdsOutput;
     if (this.#state !== "running") return;
     this.#state = "waiting";
-    const { findProcesses, spec } = this.#options;
+    const { findProcesses, launch } = this.#options;
     const background = { ...findProcesses(), holdsOutput: () => this.#holdsOutput };
-    void this.#wait.run(background, needsBackgroundWork(spec)).then((names) => {
+    void this.#wait.run(background, needsBackgroundWork(launch.spec)).then((names) => {
       this.#killedProcesses = names;
       this.#release();
     });

@@ -124,7 +124,7 @@ export class WarmSandbox {
     const find = this.#options.sandbox.isNamespace ? sandboxProcesses : processesBelow;
     let startedPid: number | null = null;
     const background = new ElementBackground({
-      spec: launch.spec,
+      launch,
       findProcesses: () => find(rootPid, startedPid),
       release: () => this.#send(RELEASE),
     });
