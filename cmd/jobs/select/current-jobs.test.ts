@@ -199,7 +199,9 @@ test.each([
   ["--wait", true, true],
   ["--wait", false, false],
   ["--wait --stdin /dev/null", true, false],
-  ["-q", true, false],
+  ["-q", true, true],
+  ["-q", false, false],
+  ["--array 1-2", true, false],
 ])("after submit %s with an unread input (%p), reads fail: %p", async (flags, inIsUnread, fail) => {
   const { out } = await repository.nl(`submit ${flags} -- work`.split(" "), { inIsUnread });
 
