@@ -44,6 +44,8 @@ export type NlError = {
   readonly hint: string;
   /** Milliseconds to wait before trying again; 0 = no advice. */
   readonly retryAfterMillis: number;
+  /** Of `overloaded`: the cause ends as soon as other requests have been handled. */
+  readonly isBrief?: true;
   /** From a worker node: the addresses of the servers, which serve the call that it rejected. */
   readonly servers?: readonly string[];
 };

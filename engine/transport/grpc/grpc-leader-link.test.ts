@@ -4,6 +4,7 @@ import { credentials } from "@grpc/grpc-js";
 import type { NodeId } from "../../model/ids.ts";
 import { bunClock } from "../../node/bun-platform.ts";
 import { GrpcLeaderLink } from "./grpc-leader-link.ts";
+import { SendWindow, WINDOW_BYTES } from "./send-window.ts";
 
 test("a warm-up call ends even when the leader is absent or silent", async () => {
   const silent = createServer();
@@ -25,4 +26,35 @@ test("a warm-up call ends even when the leader is absent or silent", async () =>
   link.channels.close();
 
   expect([bySilent, byNobody]).toEqual([`127.0.0.1:${port}`, `127.0.0.1:${port}`]);
+});
+
+test("large requests wait in order for the answers to earlier ones, and small ones pass", () => {
+  const window = new SendWindow();
+  const sent = new Map<string, (() => void) | null>();
+  const enter = (name: string, bytes: number): void =>
+    window.enter(bytes, 60_000, (leave) => sent.set(name, leave));
+
+  enter("first", 0.75 * WINDOW_BYTES);
+  enter("second", 0.5 * WINDOW_BYTES);
+  enter("third", 0.25 * WINDOW_BYTES);
+  enter("small", 1_000);
+  const before = [...sent.keys()];
+  sent.get("first")?.();
+
+  expect(before).toEqual(["first", "small"]);
+  expect([...sent.keys()]).toEqual(["first", "small", "second", "third"]);
+});
+
+test("a request that has waited too long is not sent, and blocks no other", async () => {
+  const window = new SendWindow();
+  const enter = (bytes: number, waitMillis: number) =>
+    new Promise((resolve) => window.enter(bytes, waitMillis, (leave) => resolve(leave !== null)));
+
+  const turns = [
+    enter(WINDOW_BYTES / 2, 1),
+    enter(WINDOW_BYTES, 1),
+    enter(WINDOW_BYTES / 2, 60_000),
+  ];
+
+  expect(await Promise.all(turns)).toEqual([true, false, true]);
 });

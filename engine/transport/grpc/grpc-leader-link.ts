@@ -11,6 +11,7 @@ import type { ForwardedCall, LeaderLink, LinkedNode } from "../../platform/leade
 import { formatPrincipal } from "../../security/identity.ts";
 import { errorOfCall, slowNode } from "./grpc-failure.ts";
 import { type ChannelOptions, NodeChannels } from "./node-channels.ts";
+import { SendWindow } from "./send-window.ts";
 
 /** If the leader cannot be reached in this time, the caller looks for another. */
 const CONNECT_MILLIS_MAX = 1_000;
@@ -25,6 +26,7 @@ export class GrpcLeaderLink implements LeaderLink {
   readonly channels: NodeChannels;
   readonly #clock: Clock;
   readonly #nodeId: NodeId;
+  readonly #windows = new Map<NodeId, SendWindow>();
 
   constructor(
     options: ChannelOptions & {
@@ -38,6 +40,23 @@ export class GrpcLeaderLink implements LeaderLink {
   }
 
   call(leader: LinkedNode, call: ForwardedCall, done: Done<Uint8Array, NlError>): void {
+    const window = this.#windows.getOrInsertComputed(leader.nodeId, () => new SendWindow());
+    const sinceMillis = this.#clock.monotonicMillis();
+    // A call that timed out after it was sent would have an unknown outcome.
+    const waitMillis = call.timeoutMillis / 2;
+    window.enter(call.request.length, waitMillis, (leave) => {
+      if (leave === null) return done(err(tooManyCalls(leader)));
+      const waitedMillis = this.#clock.monotonicMillis() - sinceMillis;
+      // Its timer can be late.
+      const timeoutMillis = call.timeoutMillis - Math.min(waitedMillis, waitMillis);
+      this.#connectAndSend(leader, { ...call, timeoutMillis }, (answer) => {
+        leave();
+        done(answer);
+      });
+    });
+  }
+
+  #connectAndSend(leader: LinkedNode, call: ForwardedCall, done: Done<Uint8Array, NlError>): void {
     const { timeoutMillis, isForOneNode = false } = call;
     const deadline = this.#clock.now() + timeoutMillis;
     const connectMillis = isForOneNode
@@ -96,6 +115,16 @@ function send(client: Client, hop: Hop, done: Done<Uint8Array, NlError>): void {
     },
   );
 }
+
+const tooManyCalls = ({ nodeId }: LinkedNode): NlError => ({
+  ...nlError(
+    "overloaded",
+    `too many large requests are waiting for node ${nodeId}`,
+    "nothing was changed; try again later",
+    1_000,
+  ),
+  isBrief: true,
+});
 
 const notReached = (leader: LinkedNode): NlError =>
   nlError(

@@ -11,10 +11,10 @@ import { WAITS } from "./table-loads.ts";
 
 /** More than the server has. Data that is streamed needs no more memory at its limit of 10 GiB. */
 const STREAMED_BYTES = 600 * MIB;
-const AT_ONCE = 200;
+export const AT_ONCE = 200;
 
 /** Distinct jobs of almost 4 MiB in total, which no node can run. */
-const largeBatch = (i: number) =>
+export const largeBatch = (i: number) =>
   Array.from({ length: 33 }, (_, at) => 100 * i + at + 1).map((number) => ({
     jobId: job(number),
     spec: specWith({ require: ["disk=no"], env: { A: `${number}`.padEnd(120_000, "x") } }),
