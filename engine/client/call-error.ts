@@ -5,6 +5,7 @@ import { type ErrorCode, fromFailure, type NlError, nlError } from "../model/err
 
 const FAILURE_TRAILER = "nl-failure-bin";
 const SERVERS_TRAILER = "nl-servers-bin";
+const BRIEF_TRAILER = "nl-brief";
 
 /**
  * Why a call failed. `told` is true if the server reported the error in the trailer. Otherwise the
@@ -22,7 +23,9 @@ export function callError(failure: ServiceError, address: string): CallError {
     : null;
   if (serverError === null) return { error: bareError(failure, address), told: false };
   const servers = failure.metadata.get(SERVERS_TRAILER)[0]?.toString().split(" ");
-  return { error: { ...serverError, ...(servers && { servers }) }, told: true };
+  const isBrief = failure.metadata.get(BRIEF_TRAILER).length > 0;
+  const error = { ...serverError, ...(servers && { servers }), ...(isBrief && { isBrief }) };
+  return { error, told: true };
 }
 
 /** Converts the per-job failure in a batch or stream response. */

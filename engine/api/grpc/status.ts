@@ -5,6 +5,7 @@ import { ERROR_CODES, type NlError, nlError } from "../../model/error-code.ts";
 /** The trailer that carries the full error. The gRPC status gives only its category. */
 const FAILURE_TRAILER = "nl-failure-bin";
 const SERVERS_TRAILER = "nl-servers-bin";
+const BRIEF_TRAILER = "nl-brief";
 
 /**
  * An error message may echo the caller's input. It is sent in headers, and oversized headers close
@@ -18,6 +19,7 @@ export function toGrpcStatus(error: NlError): StatusObject {
   const metadata = new Metadata();
   metadata.set(FAILURE_TRAILER, Buffer.from(Failure.encode(failure).finish()));
   if (error.servers?.length) metadata.set(SERVERS_TRAILER, Buffer.from(error.servers.join(" ")));
+  if (error.isBrief) metadata.set(BRIEF_TRAILER, "true");
   return { code: ERROR_CODES[error.code].grpc, details: message, metadata };
 }
 

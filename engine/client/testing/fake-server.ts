@@ -158,6 +158,7 @@ const unaryHandler =
 export function statusOf(error: NlError) {
   const metadata = new Metadata();
   metadata.set("nl-failure-bin", Buffer.from(Failure.encode(error).finish()));
+  if (error.isBrief) metadata.set("nl-brief", "true");
   return { code: ERROR_CODES[error.code].grpc, details: error.message, metadata };
 }
 
