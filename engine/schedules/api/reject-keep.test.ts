@@ -80,4 +80,6 @@ test.each([
   while (count < 60 && rejectKeep(cluster.state, put(count)) === null) cluster.run(put(count++));
 
   expect(count).toBe(fitting);
+  const message = rejectKeep(cluster.state, put(count))?.message ?? "";
+  expect(message.includes("with carry needs 1.6 MiB")).toBe(carry);
 });

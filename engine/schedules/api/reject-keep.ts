@@ -21,6 +21,8 @@ type Proposed = ReadonlySet<PutSchedule>;
 
 const NOTHING: Amount = { count: 0, bytes: 0 };
 const YEAR_MILLIS = 365 * 86_400_000;
+/** Each run record can keep a cursor, whose size is not known in advance. */
+const CURSORS_BYTES = LIMITS.runRecords * (CARRIED_BYTES_MAX + RECORD_COSTS.record);
 
 const runs = new WeakMap<ScheduleSpec["jobs"], Amount>();
 const amounts = new WeakMap<ScheduleSpec, Amount>();
@@ -62,10 +64,13 @@ function rejectMemory(
   // No more finished jobs are ever stored.
   const bytes = recordBytes + all.bytes * Math.min(1, LIMITS.finishedJobs / all.count);
   if (bytes <= BUDGET_SHARES.schedules * budget.bytes) return null;
+  const cursors = [order, ...schedules.values()].some(carries)
+    ? `; each schedule with carry needs ${formatBytes(CURSORS_BYTES)} for its cursors`
+    : "";
   return nlError(
     "invalid_spec",
     `with ${name}, the histories and kept runs of all schedules would need ${formatBytes(bytes)}, ` +
-      `but may use only ${100 * BUDGET_SHARES.schedules}% of the ${budgetText(budget)}`,
+      `but may use only ${100 * BUDGET_SHARES.schedules}% of the ${budgetText(budget)}${cursors}`,
     `lower keep, shrink or remove schedules, or give ${budget.nodeId} more memory (nl help limits)`,
   );
 }
@@ -92,9 +97,7 @@ function mostKept({ keepRuns, keepMillis, when, jobs }: ScheduleSpec): Amount {
   const times = 1 + (keepRuns ?? Math.max(inPeriod, LAST_RUNS));
   const { count, bytes } = runs.getOrInsertComputed(jobs, oneRun);
   const definitionBytes = jobs.reduce((total, { spec }) => total + spec.length, 0);
-  // Each run record can keep a cursor, whose size is not known in advance.
-  const cursors = carries({ jobs }) ? LIMITS.runRecords : 0;
-  const cursorBytes = cursors * (CARRIED_BYTES_MAX + RECORD_COSTS.record);
+  const cursorBytes = carries({ jobs }) ? CURSORS_BYTES : 0;
   return { count: times * count, bytes: times * bytes + definitionBytes + cursorBytes };
 }
 
