@@ -135,6 +135,7 @@ describe("the other flags of commands that only read", () => {
     [`timeline ${old.flow}`, "--by node"],
     ["schedule next old-daily", "--after 2100-01-01"],
     ["schedule history old-daily", "--limit 1"],
+    ["template render sized", "--param size=large", `--payload ${import.meta.dir}/README.md`],
     ["ps -q", "--all", `--at ${old.since}`, "--limit 1", "--sort name"],
     [`ps -q --all --flow ${old.schedule}`, date],
     ["queue -q", "--limit 1"],
@@ -165,7 +166,7 @@ describe("the other flags of commands that only read", () => {
   const NO_FILTERS = ["watch", "stale", "follow", "timeout", "any", "ls", "flat"];
   /** They need a terminal, other machines or files, and have their own tests. */
   const ELSEWHERE =
-    /^nl (top|cluster (remove|upgrade|restart)|snapshot save|template render|node logs|schedule export)$/;
+    /^nl (top|cluster (remove|upgrade|restart)|snapshot save|node logs|schedule export)$/;
 
   test("each has a case", () => {
     const reading = commands.filter(({ path, definition }) => {
