@@ -17,6 +17,8 @@ import { StillCluster } from "./still-cluster.ts";
 const cluster = await StillCluster.start();
 afterAll(() => cluster.stop());
 const admin = await cluster.user("admin", "admin");
+// A timeline starts at the first submission. By the stopped clock, the jobs of that minute can end before it.
+await admin.json("POST /v1/jobs", { command: ["echo"] });
 const old = await addHistory(cluster, admin, "old");
 const rerun = await admin.json(`POST /v1/jobs/${old.completed}/rerun`);
 await admin.json(`GET /v1/jobs/${rerun.id}/wait`);
