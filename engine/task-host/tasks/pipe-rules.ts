@@ -110,7 +110,8 @@ export function withPipeRules(script: string): PipedScript | null {
     ...readAsPipeStatus(all, script),
   ]);
   const pipes = all.filter(({ node }) => !unchecked.has(node));
-  const stopping = new Set(nodes.flatMap((node) => unhandledIn(node, tested)));
+  const exempt = withoutErrexit(nodes);
+  const stopping = new Set(nodes.flatMap((node) => (exempt.has(node) ? [] : unhandledIn(node))));
   const purposeOf = ({ node, positionOf }: Located): PipeUse => ({
     isTested: tested.has(node),
     stopLine: stopping.has(node) ? script.slice(0, positionOf(node.pos)).split("\n").length : null,
@@ -261,10 +262,7 @@ function readAsPipeStatus(pipes: readonly Located[], script: string): readonly S
 
 /** The commands whose exit code decides a condition, also as the last of a function or group. */
 function testedNodes(nodes: readonly SyntaxNode[]): ReadonlySet<SyntaxNode> {
-  const functions = Map.groupBy(
-    nodes.filter((node) => node.type === "Function"),
-    ({ name }) => name.value,
-  );
+  const functions = functionsByName(nodes);
   const tested = new Set([...nodes.flatMap(conditionsOf), ...readByNext(nodes)]);
   // The loop also visits what it adds.
   for (const node of tested) {
@@ -274,6 +272,23 @@ function testedNodes(nodes: readonly SyntaxNode[]): ReadonlySet<SyntaxNode> {
   }
   return tested;
 }
+
+/** The shell ignores `-e` in a whole condition, and in its functions, as in `retry FUNCTION || alert`. */
+function withoutErrexit(nodes: readonly SyntaxNode[]): ReadonlySet<SyntaxNode> {
+  const functions = functionsByName(nodes);
+  const found = new Set(nodes.flatMap(conditionsOf));
+  for (const node of found) {
+    forEachChild(node, (child) => void found.add(child));
+    if (node.type === "Word") for (const one of functions.get(node.value) ?? []) found.add(one);
+  }
+  return found;
+}
+
+const functionsByName = (nodes: readonly SyntaxNode[]) =>
+  Map.groupBy(
+    nodes.filter((node) => node.type === "Function"),
+    ({ name }) => name.value,
+  );
 
 function conditionsOf(node: SyntaxNode): readonly SyntaxNode[] {
   if (node.type === "If" || node.type === "Elif" || node.type === "While") return [node.clause];
@@ -299,12 +314,11 @@ function readByNext(nodes: readonly SyntaxNode[]): readonly SyntaxNode[] {
  * The pipes of `PIPE && COMMAND` whose failure nothing handles. `-e` ignores it, so the script would
  * skip COMMAND and succeed (ADR-0242). The last statement of a script gives its exit code anyway.
  */
-function unhandledIn(list: SyntaxNode, tested: ReadonlySet<SyntaxNode>): readonly SyntaxNode[] {
+function unhandledIn(list: SyntaxNode): readonly SyntaxNode[] {
   if (list.type !== "Script" && list.type !== "CompoundList") return [];
   const statements = list.type === "Script" ? list.commands.slice(0, -1) : list.commands;
   return statements.flatMap(({ command }, at) => {
-    if (command.type !== "AndOr" || tested.has(command) || readsCode(list.commands[at + 1]))
-      return [];
+    if (command.type !== "AndOr" || readsCode(list.commands[at + 1])) return [];
     const conditions = command.commands.slice(command.operators.lastIndexOf("||") + 1, -1);
     return conditions.filter((one) => !isNegated(one));
   });
