@@ -46,6 +46,8 @@ const STOPPED =
 /**
  * - `nl_part NUMBER PATTERN FD` reports the exit code of its subshell, as 0 if it matches, and keeps
  *   `$?`. It sets a trap, because `||` would turn off `-e` in the functions that the part calls.
+ * - `nl_end` is that trap. It is also called after the part, because BusyBox runs no EXIT trap in a
+ *   subshell of the script's own EXIT trap.
  * - `nl_pipe COUNT LAST` reads those reports, and returns the code of the last part that has failed.
  *   Under `-e`, that is `STOP_CODE` for a part before LAST. Only a killed part reports nothing.
  *   It outlasts SIGTERM, so that the script still waits for the parts.
@@ -54,8 +56,10 @@ const STOPPED =
  *   The space in its alias makes the shell expand an alias for the next word.
  */
 const FUNCTIONS = [
-  'nl_part() { set -- "$?" "$@"; trap : TERM; trap "{ nl_code=\\$?; case \\$nl_code in $3) nl_code=0;; esac;',
-  'command echo $2 \\"\\$nl_code\\" >&$4; exit 0; } 2>/dev/null" EXIT; return "$1"; };',
+  'nl_part() { set -- "$?" "$@"; trap : TERM;',
+  `trap "{ nl_end $2 '$3' $4; } 2>/dev/null" EXIT; return "$1"; };`,
+  "nl_end() { nl_code=$?; trap - EXIT; case $nl_code in $2) nl_code=0;; esac;",
+  'command echo "$1" "$nl_code" >&"$3"; exit 0; };',
   'nl_pipe() { trap "" TERM; nl_last=$2; set -- "$1" 0 0; while [ "$1" != 0 ]; do',
   'IFS=" " read -r nl_at nl_code || return 137;',
   'if [ "$nl_code" != 0 ] && [ "$nl_at" -gt "$2" ]; then set -- "$1" "$nl_at" "$nl_code"; fi;',
@@ -182,7 +186,7 @@ function passingFunctions({ node, positionOf }: Located): readonly Insertion[] {
   if (node.type !== "Command" || !/^(?:export|declare|typeset)$/.test(nameOf(node))) return [];
   const [option, last] = [node.args[0], node.args.slice(1).at(-1)];
   if (last === undefined || !/^-x?fx?$/.test(option?.text ?? "")) return [];
-  return [{ position: positionOf(last.end), text: " nl_part nl_pipe nl_stop nl_grep" }];
+  return [{ position: positionOf(last.end), text: " nl_part nl_end nl_pipe nl_stop nl_grep" }];
 }
 
 /** A pipe must copy the output's descriptor. Writes to a read-only one fail as to a closed one. */
@@ -372,14 +376,16 @@ function insertionsFor(
   const verdict = ` ) ${codes}>&1 >&${output} ${output}>&- | { nl_pipe ${commands.length} ${lastNumber}; } 2>/dev/null; } ${output}>&1${stop}; } `;
   return commands.flatMap((part, index) => {
     const allowed = part === last ? "0" : allowedBefore;
-    const report = `{ nl_part ${index + 1} ${allowed} ${codes}; } 2>/dev/null && { :; } 2>/dev/null`;
+    const words = `${index + 1} ${allowed} ${codes}`;
+    const report = `{ nl_part ${words}; } 2>/dev/null && { :; } 2>/dev/null`;
     // The inner subshell is what SIGPIPE kills if the part is a builtin.
     const opening = ` ( ${report}; ( `;
+    const closing = ` ) ${codes}>&-; { nl_end ${words}; } 2>/dev/null ) `;
     const call = part !== last && isGrep(part) && part.name ? [at(part.name.pos, "nl_grep ")] : [];
     return [
       index === 0 ? at((time ?? part).pos, ` { { (${opening}`) : at(part.pos, opening),
       ...call,
-      at(part.end, ` ) ${codes}>&- ) ${part === last ? verdict : ""}`),
+      at(part.end, part === last ? closing + verdict : closing),
     ];
   });
 }

@@ -285,6 +285,7 @@ for (const shell of ["dash", "bash", "busybox"]) {
       ": | sh -c 'echo $$ >pid' & wait; [ $! = $(cat pid) ]",
       `: | sh -c 'echo $$ >pid' & p=$!; wait; [ $p = $(cat pid) ]; kill "$p" || wait $p || :`,
       `: | sh -c 'echo $$ >pid' & p=$!; f() { kill $p || :; wait $p || true; }; wait; f; [ $p = $(cat pid) ]`,
+      "f() { echo 1 | grep 2 | wc -l; seq 2 | grep -q 3 || echo end; }; trap f EXIT",
       "alias grep='grep -i'\necho A | grep a | cat",
       "exec 3>&1 >&-; seq 2 | cat >&3; echo 3 | cat || echo closed >&3",
       "echo 1 | (cat; exit 4) && echo next; (exit 3) | false && echo next; yes | head -1 && echo end",
