@@ -46,7 +46,7 @@ const PIDS = "the job is limited to 128 processes and threads: raise the limit w
 const TMP = "/tmp is limited to 64Mi: raise the limit with --tmp SIZE";
 const SHM = "/dev/shm is limited to 64Mi: raise the limit with --shm SIZE";
 const INPUT =
-  "standard input was not passed to the job: add -i (or --stdin FILE) to pass it, or </dev/null for an empty one";
+  "standard input was not passed to the job: to pass it, use nl run -i or --stdin FILE; for an empty one, add </dev/null";
 const FULL = "No space left on device";
 const volumes = [{ source: "data", target: "/data", readOnly: false }];
 

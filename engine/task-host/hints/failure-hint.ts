@@ -79,7 +79,7 @@ function inputHint({ lacksInput, command }: JobSpec, errors: readonly string[]):
   const mayHaveRead =
     errors.length > 0 || command.some((word) => /(?:^|[\s;&|(])read\s/.test(word));
   return lacksInput && mayHaveRead
-    ? "standard input was not passed to the job: add -i (or --stdin FILE) to pass it, or </dev/null for an empty one"
+    ? "standard input was not passed to the job: to pass it, use nl run -i or --stdin FILE; for an empty one, add </dev/null"
     : "";
 }
 
