@@ -283,7 +283,9 @@ function withoutErrexit(nodes: readonly SyntaxNode[]): ReadonlySet<SyntaxNode> {
   const found = new Set(nodes.flatMap(conditionsOf));
   for (const node of found) {
     forEachChild(node, (child) => void found.add(child));
-    if (node.type === "Word") for (const one of functions.get(node.value) ?? []) found.add(one);
+    if (node.type !== "Command" || !functions.has(nameOf(node))) continue;
+    const names = [nameOf(node), ...node.args.map(({ text }) => text)];
+    for (const one of names.flatMap((name) => functions.get(name) ?? [])) found.add(one);
   }
   return found;
 }

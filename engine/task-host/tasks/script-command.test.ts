@@ -257,7 +257,7 @@ for (const shell of ["dash", "bash", "busybox"]) {
       ["f() { for n in 1; do (exit 3) | cat && :; done; }; g() { f; }; g || echo $?", 0, "3\n"],
       ["{ (exit 3) | cat && echo next; } >log 2>&1 || echo $?", 0, "3\n"],
       ['f() { (exit 3) | cat && :; }; try() { "$@"; }; try f || echo $?', 0, "3\n"],
-      ["f() { (exit 3) | cat && echo next; echo end; }; : && f", 1, ""],
+      ["f() { (exit 3) | cat && echo next; echo end; }; [ f = f ] && f", 1, ""],
       ["(exit 3) | cat && :; echo $?", 0, "3\n"],
       ["! (exit 3) | cat && echo next; echo end", 0, "next\nend\n"],
       ["set +e; (exit 3) | cat && echo next; echo end", 0, "end\n"],
