@@ -27,17 +27,28 @@ const containers = new WeakMap<z.core.$ZodType, ReturnType<typeof containersOf>>
 
 function canonical(schema: z.core.$ZodType, value: unknown, at: At): unknown {
   const { list, fields, named } = containers.getOrInsertComputed(schema, containersOf);
-  const member = (inner: z.core.$ZodType | undefined, key: string, one: unknown): unknown =>
-    inner === undefined ? one : canonical(inner, one, { ...at, path: [...at.path, key] });
-  if (Array.isArray(value)) return value.map((one, i) => member(list?.element, `${i}`, one));
+  if (Array.isArray(value)) return value.map((one, i) => member(list?.element, [`${i}`, one], at));
   if (!isMapping(value)) return canonicalScalar(value, { schema, list }, at);
-  const schemaOf = (key: string) => (fields && Object.hasOwn(fields, key) ? fields[key] : named);
-  return Object.fromEntries(
-    Object.entries(value)
-      // Where the user chooses the keys, `x-ray` is a name.
-      .filter(([key]) => fields === undefined || !EXTENSION_KEY.test(key))
-      .map(([key, one]) => [key, member(schemaOf(key), key, one)]),
-  );
+  const entries: [string, unknown][] = [];
+  for (const key of Object.keys(value)) {
+    // Where the user chooses the keys, `x-ray` is a name.
+    if (fields !== undefined && EXTENSION_KEY.test(key)) continue;
+    const inner = fields && Object.hasOwn(fields, key) ? fields[key] : named;
+    entries.push([key, member(inner, [key, value[key]], at)]);
+  }
+  return Object.fromEntries(entries);
+}
+
+function member(
+  schema: z.core.$ZodType | undefined,
+  [key, value]: readonly [string, unknown],
+  { path, written }: At,
+): unknown {
+  if (schema === undefined) return value;
+  const isText = typeof value === "string";
+  if (isText && containers.getOrInsertComputed(schema, containersOf).list === undefined)
+    return value;
+  return canonical(schema, value, { path: [...path, key], written });
 }
 
 function canonicalScalar(
@@ -45,7 +56,7 @@ function canonicalScalar(
   { schema, list }: { readonly schema: z.core.$ZodType; readonly list: z.ZodArray | undefined },
   { path, written }: At,
 ): unknown {
-  if (typeof value !== "number" && (typeof value !== "string" || list === undefined)) return value;
+  if (typeof value !== "number" && typeof value !== "string") return value;
   const text = typeof value === "string" ? value : (written(path) ?? `${value}`);
   const lists = list && takesOneValue(path.at(-1) ?? "", text) ? [[text], [value]] : [];
   return [value, text, ...lists].find((form) => z.safeParse(schema, form).success) ?? value;

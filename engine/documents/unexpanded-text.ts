@@ -20,11 +20,14 @@ const EXPANDS_VALUES = /\b(?:eval|envsubst)\b/;
 const STARTS_SHELL =
   /^-(?:[a-zE]*c|[Eeux]*c[Eeilux]+)$|^--command$|(?:^|\/)(?:ssh|eval|parallel|watch)$/;
 
+const READ_FIELDS = ["env", "approve", "result", "artifacts", "command"];
+
 /**
  * Text that a shell would expand, in fields that no shell reads. Passwords, hashes and the syntax of
  * other programs also contain `$`, so only the usual forms of a variable count.
  */
 export function unexpandedText(job: Fields, parameters: ReadonlySet<string>): FieldCheck[] {
+  if (!READ_FIELDS.some((field) => field in job)) return [];
   const { approve, result, artifacts } = job;
   const env = mapping(job["env"]);
   const names = { parameters, env };

@@ -25,12 +25,20 @@ export async function eachJob(
     if (!isMapping(jobs)) continue;
     const changed: [string, unknown][] = [];
     for (const [name, job] of Object.entries(jobs)) {
-      changed.push([name, await eachJob(job, change, { path: [...path, part, name], parts })]);
+      const at = [...path, part, name];
+      const next = isSingleJob(job, parts)
+        ? change(job, at)
+        : eachJob(job, change, { path: at, parts });
+      // A file can have a thousand jobs, and waiting for each costs more than most changes.
+      changed.push([name, next instanceof Promise ? await next : next]);
     }
     whole[part] = Object.fromEntries(changed);
   }
   return change(whole, path);
 }
+
+const isSingleJob = (value: unknown, parts: readonly string[]): value is Fields =>
+  isMapping(value) && !("defaults" in value) && !parts.some((part) => part in value);
 
 type DocumentPath = { readonly path?: readonly string[]; readonly parts?: readonly string[] };
 

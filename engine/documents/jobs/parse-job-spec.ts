@@ -54,11 +54,13 @@ export function parseJobSpec(
   if (!fields.ok) return fields;
   const source = parseResult(result.data["result"]);
   if (!source.ok) return source;
-  const whole = { ...(fields.value as JobSpec), ...source.value };
-  const read = withGivenLimits(whole, (limit) => hasLimit(result.data, limit));
-  const spec = withExplicit(read, (field) => hasField(result.data, field));
   const { name, run } = result.data as { readonly name?: string; readonly run?: string };
-  return validateSpec({ ...spec, name: name ?? nameOfProgram(run ?? spec.command[0] ?? "") });
+  // A spec has 70 fields, so each copy counts in a large file.
+  const whole = Object.assign(fields.value as JobSpec, source.value, {
+    name: name ?? nameOfProgram(run ?? (fields.value as JobSpec).command[0] ?? ""),
+  });
+  const read = withGivenLimits(whole, (limit) => hasLimit(result.data, limit));
+  return validateSpec(withExplicit(read, (field) => hasField(result.data, field)));
 }
 
 /** A job sets few of the fields, so only those are parsed. The whole schema decides the first error. */
@@ -126,13 +128,15 @@ type Source = { readonly document: Values; readonly written: Written };
 
 /** A job sets few of the fields, so the values of all others are computed once. */
 type Table = {
-  readonly rows: readonly Row[];
+  readonly rows: ReadonlyMap<string, Row>;
+  /** These are read even if they are absent, because they are required or their default depends on others. */
+  readonly dependent: readonly Row[];
   readonly defaults: Values;
 };
 
 type Row = Pick<Target, "key" | "field"> & {
   readonly name: string;
-  /** It is read even if it is absent, because it is required or its default depends on others. */
+  readonly position: number;
   readonly isDependent: boolean;
 };
 
@@ -142,22 +146,30 @@ const NOTHING_WRITTEN: Source = { document: {}, written: () => null };
 
 function tableOf(fields: Fields): Table {
   const defaults: Record<string, unknown> = {};
-  const rows = Object.entries(fields).map(([key, field]) => {
+  const rows = Object.entries(fields).map(([key, field], position) => {
     const absent = readField({ key, field, path: "", siblings: {} }, undefined, NOTHING_WRITTEN);
     const isDependent = !absent.ok || (isNumeric(field) && field.defaultAtLeast !== undefined);
     defaults[key] = absent.ok ? absent.value : undefined;
-    return { key, field, name: field.name ?? "", isDependent };
+    return { key, field, name: field.name ?? "", position, isDependent };
   });
-  return { rows, defaults };
+  const optional = rows.filter(({ isDependent }) => !isDependent);
+  return {
+    rows: new Map(optional.map((row) => [row.name, row])),
+    dependent: rows.filter(({ isDependent }) => isDependent),
+    defaults,
+  };
 }
 
 function readFields(fields: Fields, prefix: string, source: Source): Result<Values, SpecError> {
-  const { rows, defaults } = tables.getOrInsertComputed(fields, tableOf);
+  const { rows, dependent, defaults } = tables.getOrInsertComputed(fields, tableOf);
   const { document } = source;
   const values = { ...defaults };
-  for (const row of rows) {
-    if (!(row.name in document || row.isDependent)) continue;
-    const { key, field, name } = row;
+  const given = [...dependent];
+  for (const name in document) {
+    const row = rows.get(name);
+    if (row !== undefined) given.push(row);
+  }
+  for (const { key, field, name } of given.sort((a, b) => a.position - b.position)) {
     const target = { key, field, path: prefix + name, siblings: values };
     const value = readField(target, document[name], source);
     if (!value.ok) return value;

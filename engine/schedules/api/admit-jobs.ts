@@ -2,18 +2,18 @@ import type { ScheduleDefinition as DefinitionMessage } from "../../../proto/gen
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { defaultsFor } from "../../api/defaults/fill-defaults.ts";
 import { flowRejection } from "../../api/flows/flow-rejection.ts";
-import { admitSpec } from "../../api/jobs/submit/admit-spec.ts";
+import { admitMessage } from "../../api/jobs/submit/admit-spec.ts";
 import { rejectNotified } from "../../api/jobs/submit/submit-job.ts";
 import type { ApiContext } from "../../api/pipeline/context.ts";
-import { toBytes } from "../../lib/bytes/to-bytes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { failWith, type NlError } from "../../model/error-code.ts";
+import { type NlError } from "../../model/error-code.ts";
 import { secretsOf } from "../../model/job-spec.ts";
 import { removedField } from "../../model/jobs/removed-fields.ts";
 import { withoutNone } from "../../model/notifications/receiver.ts";
+import { specFromMessage } from "../../model/wire/spec-message.ts";
 import type { DefaultValues } from "../../state/defaults/job-defaults.ts";
 import { type NamedSpec, orderFlow } from "../../state/flows/bind-flow.ts";
-import { decodeSpec, encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import type { ScheduledJob } from "../state/schedule.ts";
 
 /** `specs` are the same jobs, decoded. */
@@ -25,31 +25,29 @@ export function admitJobs(
   { jobs }: Pick<DefinitionMessage, "jobs">,
   { defaults = defaultsFor(replica.view), undoesRemoval = false } = {},
 ): Result<Admitted, NlError> {
-  const admit = undoesRemoval ? admitRestored : admitSpec;
+  const admit = undoesRemoval ? admitRestored : admitMessage;
   const admitted: ScheduledJob[] = [];
   const specs: NamedSpec[] = [];
-  for (const { name, spec } of jobs) {
-    const bytes = spec === undefined ? new Uint8Array() : toBytes(SpecMessage, spec);
-    const one = admit(bytes, replica.view.featureLevel, defaults);
+  for (const { name, spec = SpecMessage.create() } of jobs) {
+    const one = admit(spec, replica.view.featureLevel, defaults);
     if (!one.ok) return err({ ...one.error, message: `job ${name}: ${one.error.message}` });
-    const { canonical, secrets, notified } = one.value;
+    const { canonical, stored, secrets, notified } = one.value;
     const rejection = rejectNotified(notified, notifications);
     if (rejection !== null) return err(rejection);
-    const decoded = decodeSpec(canonical);
-    if (!decoded.ok) return failWith("invalid_spec", decoded.error);
     admitted.push({ name, spec: canonical, secrets });
-    specs.push({ name, spec: decoded.value });
+    specs.push({ name, spec: stored });
   }
   const ordered = orderFlow(specs);
   return ordered.ok ? ok({ jobs: admitted, specs }) : err(flowRejection(ordered.error));
 }
 
 /** A spec with a removed field was validated when it was first stored. */
-function admitRestored(bytes: Uint8Array, featureLevel: number, defaults: DefaultValues) {
-  const spec = decodeSpec(bytes);
+function admitRestored(message: SpecMessage, featureLevel: number, defaults: DefaultValues) {
+  const spec = specFromMessage(message);
   if (!spec.ok || removedField(spec.value) === null)
-    return admitSpec(bytes, featureLevel, defaults);
+    return admitMessage(message, featureLevel, defaults);
   return ok({
+    stored: spec.value,
     canonical: encodeSpec(spec.value),
     secrets: secretsOf(spec.value),
     notified: withoutNone(spec.value.notify).map(({ to }) => to),

@@ -89,14 +89,14 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
   const earlier = new Set(dryRun ? others?.names : []);
   const principal = authorOf(owner.principal);
   const { change, fields } = compareSchedule(view, body, principal);
-  const stored = asStored(body, change, known);
+  const isSame = change === "same";
   // Also for a dry run, which proposes nothing.
   const rejection =
     rejectProject(body.project) ??
     rejectOrigin(body.origin) ??
     rejectWithoutProject(caller, body, known) ??
     rejectSize(body) ??
-    rejectKeep(view, stored, context.memory.proposedSchedules) ??
+    (isSame ? null : rejectKeep(view, body, context.memory.proposedSchedules)) ??
     rejectOverLimit(view, owner, body) ??
     rejectAccess(view, owner, { body, change }) ??
     undeliverable ??
@@ -106,9 +106,10 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
     rejectTiming(view, caller, { body, known, principal, fields }) ??
     rejectChecks(view, body, { request, fields, specs });
   if (failed !== null) return err(failed);
-  const previousOwner = change === "same" ? "" : previousOwnerOf(known, principal);
+  const previousOwner = isSame ? "" : previousOwnerOf(known, principal);
   const { dropped, effects } = editEffects(view, {
-    body: stored,
+    body: asStored(body, change, known),
+    isSame,
     principal,
     now: context.replica.clockTime(),
     planned: earlier,

@@ -32,6 +32,8 @@ type Request = {
   readonly planned: ReadonlySet<string>;
   /** The jobs of the command, if the caller has decoded them. */
   readonly specs?: readonly NamedSpec[];
+  /** The command equals the stored schedule. */
+  readonly isSame?: boolean;
 };
 
 /** What a command does to runs. A dry run and the change itself both call it (ADR-0083). */
@@ -57,6 +59,13 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
     ];
     return { dropped: [], effects: [...warnings, ...carried, ...ofOwner, ...unplaceable] };
   }
+  const paused = before.paused && body.paused === null ? [staysPaused(before)] : [];
+  if (request.isSame) {
+    // Only these describe the present state. The others compare two definitions.
+    const same = { view, now, before, after: before };
+    const waiting = [...waitingEffects(same), ...dependentEffects(same), ...strandedRun(same)];
+    return { dropped: [], effects: [...waiting, ...paused, ...ofOwner, ...unplaceable] };
+  }
   const edit = { view, now, before, after: scheduleAfter(view, before, request) };
   const { keepRuns, keepMillis } = body.order;
   const kept = { ...edit.after, keepRuns, keepMillis };
@@ -74,7 +83,7 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
       ...leftRunning(edit),
       ...strandedRun(edit),
       ...keepEffects({ ...edit, after: kept }),
-      ...(before.paused && body.paused === null ? [staysPaused(before)] : []),
+      ...paused,
       ...carried,
       ...unrevertedValue(edit),
       ...ofOwner,
