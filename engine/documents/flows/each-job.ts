@@ -23,18 +23,26 @@ export async function eachJob(
   for (const part of parts) {
     const jobs = value[part];
     if (!isMapping(jobs)) continue;
-    const changed: [string, unknown][] = [];
-    for (const [name, job] of Object.entries(jobs)) {
-      const at = [...path, part, name];
-      const next = isSingleJob(job, parts)
-        ? change(job, at)
-        : eachJob(job, change, { path: at, parts });
-      // A file can have a thousand jobs, and waiting for each costs more than most changes.
-      changed.push([name, next instanceof Promise ? await next : next]);
-    }
-    whole[part] = Object.fromEntries(changed);
+    whole[part] = await eachNamed(jobs, change, { path: [...path, part], parts });
   }
   return change(whole, path);
+}
+
+async function eachNamed(
+  jobs: Fields,
+  change: Change,
+  { path, parts }: Required<DocumentPath>,
+): Promise<Fields> {
+  const changed: [string, unknown][] = [];
+  for (const [name, job] of Object.entries(jobs)) {
+    const at = [...path, name];
+    const next = isSingleJob(job, parts)
+      ? change(job, at)
+      : eachJob(job, change, { path: at, parts });
+    // A file can have a thousand jobs, and waiting for each costs more than most changes.
+    changed.push([name, next instanceof Promise ? await next : next]);
+  }
+  return Object.fromEntries(changed);
 }
 
 const isSingleJob = (value: unknown, parts: readonly string[]): value is Fields =>

@@ -6,7 +6,7 @@ import { admitMessage } from "../../api/jobs/submit/admit-spec.ts";
 import { rejectNotified } from "../../api/jobs/submit/submit-job.ts";
 import type { ApiContext } from "../../api/pipeline/context.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError } from "../../model/error-code.ts";
+import type { NlError } from "../../model/error-code.ts";
 import { secretsOf } from "../../model/job-spec.ts";
 import { removedField } from "../../model/jobs/removed-fields.ts";
 import { withoutNone } from "../../model/notifications/receiver.ts";

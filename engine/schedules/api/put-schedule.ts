@@ -106,7 +106,6 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
     rejectTiming(view, caller, { body, known, principal, fields }) ??
     rejectChecks(view, body, { request, fields, specs });
   if (failed !== null) return err(failed);
-  const previousOwner = isSame ? "" : previousOwnerOf(known, principal);
   const { dropped, effects } = editEffects(view, {
     body: asStored(body, change, known),
     isSame,
@@ -119,7 +118,7 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
     change,
     fields,
     effects: [...effects],
-    previousOwner,
+    previousOwner: previousOwnerOf(known, principal, isSame),
     nextAt: firstTime(context, body),
   };
   const index = view.appliedIndex;
@@ -248,8 +247,8 @@ function rejectTiming(view: ClusterView, caller: Caller, change: Change): NlErro
   return null;
 }
 
-const previousOwnerOf = (known: Schedule | undefined, owner: string): string =>
-  known === undefined || known.principal === owner ? "" : known.principal;
+const previousOwnerOf = (known: Schedule | undefined, owner: string, isSame: boolean): string =>
+  isSame || known === undefined || known.principal === owner ? "" : known.principal;
 
 type Wanted = {
   readonly message: DefinitionMessage;
