@@ -3,8 +3,9 @@ import { CREDENTIAL } from "./credential.ts";
 
 /** Deletes the records of expired tokens and certificates, which are rejected anyway. */
 export function forgetExpired(applying: Applying): void {
-  const records = [...applying.state.records(CREDENTIAL).values()];
-  for (const { id, expiresAt } of records) {
-    if (expiresAt <= applying.at) applying.remove(CREDENTIAL, id);
+  const { state, at } = applying;
+  // Without a copy: a restart repeats this for every credential in the log.
+  for (const { id, expiresAt } of state.records(CREDENTIAL).values()) {
+    if (expiresAt <= at) applying.remove(CREDENTIAL, id);
   }
 }

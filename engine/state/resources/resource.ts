@@ -1,7 +1,7 @@
 import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { group, list, number, type RecordOf, word } from "../store/record-fields.ts";
-import { recordKind } from "../store/record-kind.ts";
+import { indexedKind, recordKind } from "../store/record-kind.ts";
 import { OWNER_FIELD, type Shared } from "../stored-owner.ts";
 import { PROJECT_FIELD } from "../stored-project.ts";
 
@@ -25,11 +25,22 @@ const FIELDS = {
   owner: OWNER_FIELD,
 };
 
-export const RESOURCE = recordKind<Resource>({
-  name: "resource",
-  number: 76,
-  level: STORE_LEVEL,
-  deletion: "by-command",
-  isRestored: true,
-  fields: FIELDS,
-});
+class AmountCount {
+  total = 0;
+
+  note(before: Resource | null, after: Resource | null): void {
+    this.total += (after?.amounts.length ?? 0) - (before?.amounts.length ?? 0);
+  }
+}
+
+export const RESOURCE = indexedKind(
+  recordKind<Resource>({
+    name: "resource",
+    number: 76,
+    level: STORE_LEVEL,
+    deletion: "by-command",
+    isRestored: true,
+    fields: FIELDS,
+  }),
+  () => new AmountCount(),
+);
