@@ -14,7 +14,7 @@ import { silenceOf } from "../../model/node/node-status.ts";
 import { hasVote } from "../../model/node/peer-role.ts";
 import { counted } from "./format.ts";
 import type { Model } from "./model.ts";
-import { isUp } from "./peer-rows.ts";
+import { isUp, peerRows } from "./peer-rows.ts";
 import { edited } from "./typing.ts";
 import { type Dialog, DRAIN_FIELDS, type DrainFields } from "./ui-state.ts";
 
@@ -54,17 +54,19 @@ export function drainDialog(
 function consequences(
   nodes: readonly Node[],
   change: DrainChange,
-  { status, updatedAt }: Model,
+  model: Model,
 ): Pick<Dialog, "facts" | "warnings" | "effect"> {
+  const { status, updatedAt } = model;
   const requestOf = (node: Node) => drainRequest(node, change, updatedAt);
   const ids = nodes.map(({ id }) => id);
   const lines = nodes.map((node) => {
     const jobs = counted(node.running + node.assigned, "active job");
     return `${node.id}: ${jobs}, ${deadlineText(allowedMillis(node, requestOf(node)))}`;
   });
-  const voters = (status?.peers ?? [])
-    .filter(hasVote)
-    .map((peer) => ({ nodeId: peer.nodeId, isUp: isUp(peer) }));
+  // A new leader counts every peer as up for some seconds.
+  const voters = peerRows(model).flatMap(({ id: nodeId, peer, status }) =>
+    peer && hasVote(peer) ? { nodeId, isUp: isUp(peer) && status !== "down" } : [],
+  );
   const active = nodes.reduce((sum, { running, assigned }) => sum + running + assigned, 0);
   return {
     facts: [

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { drainDialog } from "./drain-dialog.ts";
 import { runsTier } from "../../../tests/support/tier.ts";
 import { HOST_LABEL } from "../../model/jobs/constraints.ts";
 import { frame } from "./frame.ts";
@@ -54,6 +55,17 @@ test("the drain dialog takes more nodes, a deadline and a reason, and warns of t
   expect(effects).toMatchObject([
     { requests: ["n2", "n3"].map((nodeId) => ({ nodeId, ...change })) },
   ]);
+});
+
+test("the drain dialog counts a voter as down while only the list of nodes knows that", () => {
+  const model = sampleModel();
+  const nodes = new Map(model.nodes);
+  for (const [id, node] of nodes) if (id === "n3") nodes.set(id, { ...node, liveness: "lost" });
+  const warningsOf = (one: typeof model) =>
+    drainDialog({ nodes: "n2", deadline: "", reason: "" }, one).warnings;
+
+  expect(warningsOf(model)).toEqual([]);
+  expect(warningsOf({ ...model, nodes })).toEqual([expect.stringContaining("(down: n3)")]);
 });
 
 test("in the drain dialog, a host name means all of its nodes", () => {
