@@ -185,7 +185,8 @@ async function joinWorker({ namespace, address }: Machine, name: string): Promis
     env: lab.env,
     stdio: ["ignore", "ignore", Bun.file(lab.path(`${name}.log`))],
   });
-  await succeed(server, "run", "--require", `node=${name}`, "--", "true");
+  const onIt = ["--require", `node=${name}`, "--pending-timeout", "5m"];
+  await succeed(server, "run", ...onIt, "--", "true");
 }
 
 /** Writes a directory with one random file, and returns the file's hash. */

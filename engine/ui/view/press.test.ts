@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { drainDialog } from "./drain-dialog.ts";
 import { runsTier } from "../../../tests/support/tier.ts";
 import { HOST_LABEL } from "../../model/jobs/constraints.ts";
+import { drainDialog } from "./drain-dialog.ts";
 import { frame } from "./frame.ts";
 import { NEWEST_FIRST } from "./job-order.ts";
 import { BINDINGS } from "./keymap.ts";

@@ -142,9 +142,12 @@ export const DATA_LOADS = {
       client.close();
       return answers.map((one) => (one.ok ? one.value.failure : one.error)?.message ?? "accepted");
     };
-    const answers = (await Promise.all(clients.map(send))).flat();
-    expect(answers).toContain("accepted");
-    expect(answers).toContainEqual(expect.stringContaining("memory budget"));
+    // How many of these get a stream in time depends on the machine's speed.
+    expect((await Promise.all(clients.map(send))).flat()).toContain("accepted");
+    await fill("streams", { countMax: AT_ONCE, until: /memory budget/, atOnce: 4 }, async (i) => {
+      const answers = await send(server.cluster.client(), AT_ONCE + i);
+      return answers.find((one) => one !== "accepted") ?? "";
+    });
   },
 
   async "waiters and followers"(server) {
