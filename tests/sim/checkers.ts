@@ -75,7 +75,7 @@ export function raftCheckers(
 }
 
 /** The guarantees about jobs and attempts. `now` is the true time. */
-export const jobCheckers = (now: () => UnixMillis, coverage: Coverage): readonly Checker[] => [
+export const jobCheckers = (now: () => UnixMillis, coverage: Coverage, firstLevel: number): readonly Checker[] => [
   schedulesFireOnce(now),
   backfillsRunOnce(),
   attemptsStartOnce(),
@@ -94,7 +94,7 @@ export const jobCheckers = (now: () => UnixMillis, coverage: Coverage): readonly
   tasksFitTheirNode(),
   queuesKeepOrder(),
   prioritiesComeFirst(coverage),
-  tasksEndFirst(),
+  tasksEndFirst(firstLevel),
   heldJobsWait(),
   memoryGrowsAfterKills(),
   featureLevels(),

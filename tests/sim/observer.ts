@@ -295,6 +295,7 @@ export class Observer {
         this.traceLine(() => `node ${fact.nodeId} removed`);
         return;
       case "feature-level-raised":
+        this.traceLine(() => `the feature level is ${fact.featureLevel}`);
         this.coverage.levelRises += 1;
         this.#call.onLevelRaised(
           fact.featureLevel,

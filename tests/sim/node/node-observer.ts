@@ -28,7 +28,7 @@ export function createNodeObserver(profile: NodeProfile, { seed, time, trace }: 
   observer.use([
     ...raftCheckers(observer.members, bootstrap.conf, timing),
     // The checker of schedules follows a single one. Layers with several check their own.
-    ...jobCheckers(clock, observer.coverage).filter(
+    ...jobCheckers(clock, observer.coverage, featureLevel).filter(
       ({ onSchedule }) => !((profile.schedules || profile.isAboutMachines) && onSchedule),
     ),
     ...(featureLevel <= OLDEST_LEVEL
