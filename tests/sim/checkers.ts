@@ -75,7 +75,11 @@ export function raftCheckers(
 }
 
 /** The guarantees about jobs and attempts. `now` is the true time. */
-export const jobCheckers = (now: () => UnixMillis, coverage: Coverage, firstLevel: number): readonly Checker[] => [
+export const jobCheckers = (
+  now: () => UnixMillis,
+  coverage: Coverage,
+  firstLevel: number,
+): readonly Checker[] => [
   schedulesFireOnce(now),
   backfillsRunOnce(),
   attemptsStartOnce(),

@@ -143,6 +143,17 @@ describe("a job that waits for an array", () => {
     expectElements(cluster, [4, 1, 1]);
   });
 
+  test("gets the newest completed full rerun with a repair that a failed one has overtaken", () => {
+    const cluster = new InputsCluster();
+    cluster.produce(1, shards(), [1, 0, 0]);
+    cluster.produce(2, shards(), [0, 0, 0], job(1));
+    cluster.produce(3, shards(), [0, 1, 0], job(2));
+    cluster.produce(4, shards(0), [0], job(1));
+    cluster.depend("any", 1, 4);
+
+    expectElements(cluster, [4, 2, 2]);
+  });
+
   test("gets no element that a full rerun no longer has", () => {
     const cluster = withArray();
     cluster.depend("success", 1);

@@ -16,7 +16,10 @@ function check(firstLevel: number, events: readonly Event[]): void {
   cluster.report(1, { phase: "running", startedAt: cluster.now, driver: "plain" });
   cluster.report(1, { end: "drained" });
   cluster.assign(1);
-  cluster.run({ kind: "register-node", node: { ...nodeInfo(1), featureLevel: INTERRUPTION_LEVEL } });
+  cluster.run({
+    kind: "register-node",
+    node: { ...nodeInfo(1), featureLevel: INTERRUPTION_LEVEL },
+  });
   cluster.run({ kind: "raise-feature-level", featureLevel: INTERRUPTION_LEVEL });
   expect(cluster.state.featureLevel).toBe(INTERRUPTION_LEVEL);
 

@@ -67,7 +67,11 @@ export function tasksEndFirst(firstLevel: number): Checker {
   };
 }
 
-function checkRestart(view: ClusterView, attemptId: AttemptId, endedUnderRule: ReadonlySet<AttemptId>): void {
+function checkRestart(
+  view: ClusterView,
+  attemptId: AttemptId,
+  endedUnderRule: ReadonlySet<AttemptId>,
+): void {
   const job = view.jobs.get(parseAttemptId(attemptId).jobId);
   if (job === undefined) return;
   const { driver, retries, isOnLostExplicit, machine } = specOf(job.spec);

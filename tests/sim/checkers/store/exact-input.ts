@@ -16,7 +16,7 @@ type Generation = readonly PastJob[];
  */
 export function exactWriters(
   wanted: Wanted,
-  history: JobHistory,
+  history: Pick<JobHistory, "all">,
   since: number,
 ): ReadonlySet<JobId> {
   const { firstRun, owner } = wanted.producer;
@@ -69,7 +69,13 @@ function writerAt({ job, producer, index }: Wanted, family: readonly PastJob[], 
   const isNamed = (run: PastJob): boolean =>
     named.some(({ id }) => id === run.id || (run.isRecomputation && id === run.repeats));
   const overtaken = older && runs.filter((run) => older.includes(run) || isNamed(run));
-  const candidates = [...(overtaken ? [overtaken] : []), ...all.slice(Math.max(from, 0))];
+  const latest = all.slice(Math.max(from, 0));
+  // A complete run since then replaces the named one, and the partial rerun amends it instead.
+  const repairs = latest.flatMap((one) => one.slice(1).filter(isNamed));
+  const replacing = (older ? all.slice(all.indexOf(older) + 1, from) : [])
+    .filter(isComplete)
+    .map((one) => runs.filter((run) => one.includes(run) || repairs.includes(run)));
+  const candidates = [...(overtaken ? [overtaken] : []), ...replacing, ...latest];
   const usable = candidates.findLast(isComplete) ?? all[from];
   return usable && writerIn(usable, index);
 }
