@@ -10,8 +10,10 @@ export function inNeedsOrder(
   desired: ReadonlyMap<string, NamedResource>,
   stored: ReadonlyMap<string, Relations>,
 ): readonly NamedResource[] {
+  const all = [...desired.values()];
+  if (all.every(({ resource }) => !resource.needs?.length)) return all;
   const final = (name: string): Relations => desired.get(name)?.resource ?? stored.get(name) ?? {};
-  for (const one of desired.values()) {
+  for (const one of all) {
     const [first] = one.resource.needs ?? [];
     if (first === undefined || one.resource.when?.kind !== "none") continue;
     if (final(first).when?.kind !== "none" || final(first).needs?.length) continue;
@@ -50,7 +52,8 @@ const timesSource = (one?: Relations): string | undefined =>
 export function formerHeirs({ stored, final }: Transition): ReadonlyMap<string, string[]> {
   const heirs = new Map<string, string[]>();
   for (const [name, one] of stored) {
-    const source = timesSource(one) ?? "";
+    const source = timesSource(one);
+    if (source === undefined) continue;
     const [before, after] = [stored.get(source), final.get(source)];
     if (!before || !after || timesSource(final.get(name)) === source) continue;
     const losesTimes = after.when?.kind === "none" && timesSource(after) === undefined;

@@ -49,8 +49,8 @@ function isFromShell({ field, after }: FieldChange, { env }: World): boolean {
 
 /** Nothing in the file shows such a change, so the row names it even without a preview. */
 function shellNote({ change, values, isStored }: PrintedStep, world: World): string {
-  const fields =
-    change === "changed" && !isStored ? values.filter((one) => isFromShell(one, world)) : [];
+  if (change !== "changed" || isStored) return "";
+  const fields = values.filter((one) => isFromShell(one, world));
   const names = new Set(fields.map(({ field }) => field.split(".").at(-1)));
   return names.size === 0 ? "" : `takes ${[...names].join(", ")} from your shell`;
 }

@@ -28,7 +28,9 @@ const ROWS = ALL_FIELDS.filter(
 export function checkFields(spec: JobSpec): SpecError | null {
   for (const { entry, key, isNested, unset } of ROWS) {
     const value = isNested ? valueIn(spec, entry) : spec[key as keyof JobSpec];
-    const error = value === unset || value === undefined ? null : checkField(entry, value);
+    if (value === unset || value === undefined || (Array.isArray(value) && value.length === 0))
+      continue;
+    const error = checkField(entry, value);
     if (error !== null) return error;
   }
   return null;

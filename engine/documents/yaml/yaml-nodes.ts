@@ -172,9 +172,14 @@ class NodeReader {
     if (valueStart < 0) return ok({ offset: this.#end, value: null, written: "" });
     const written = getScalarValue(this.#text, event);
     this.#end = valueEnd;
-    this.#nodeBytes += Buffer.byteLength(written);
+    const bytes = Buffer.byteLength(written);
+    this.#nodeBytes += bytes;
     if (style === SCALAR_STYLE.PLAIN) {
-      const odd = oddQuote(written) ?? oddSpace(`${written.at(0)}${written.at(-1)}`);
+      // Every odd character takes several bytes.
+      const odd =
+        bytes === written.length
+          ? null
+          : (oddQuote(written) ?? oddSpace(`${written.at(0)}${written.at(-1)}`));
       if (odd !== null) return this.#error(valueStart, odd);
       return ok({ offset: valueStart, value: resolve(written), written });
     }

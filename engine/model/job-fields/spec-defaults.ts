@@ -34,11 +34,12 @@ const NEWER_DEFAULTS = NEWER_FIELDS.filter(({ field }) => field.default !== unde
 const NEWEST_FIELDS = NEWER_FIELDS.filter(({ field }) => (field.level ?? 0) > OLDEST_LEVEL);
 
 export function withDefaults(spec: SubmittedSpec): JobSpec {
-  const missing = NEWER_DEFAULTS.filter((entry) => valueIn(spec, entry) === undefined);
-  return missing.reduce(
-    (full, entry) => withValue(full, entry, entry.field.default),
-    spec,
-  ) as JobSpec;
+  let full: Values = spec;
+  for (const entry of NEWER_DEFAULTS) {
+    const value = entry.group === null ? full[entry.key] : valueIn(full, entry);
+    if (value === undefined) full = withValue(full, entry, entry.field.default);
+  }
+  return full as JobSpec;
 }
 
 /** The lowest feature level that supports every field that the spec sets. */

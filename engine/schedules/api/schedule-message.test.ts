@@ -13,7 +13,7 @@ test("a schedule's runs are listed by due time, including queued runs that start
   expect(history.map(({ instant }) => instant)).toEqual([1, 2, 3].map(minute));
 });
 
-test("an outline has the definition and the owner of a listed schedule, but not its runs", () => {
+test("an outline has the definition and the owner of a listed schedule, but not its jobs or runs", () => {
   const cluster = new TestSchedule({});
   cluster.fire(1);
   const { definition, principal, updatedAt } = scheduleMessage(
@@ -24,5 +24,10 @@ test("an outline has the definition and the owner of a listed schedule, but not 
 
   const outline = outlineMessage(cluster.schedule);
 
-  expect(outline).toMatchObject({ definition, principal, updatedAt, history: [] });
+  expect(outline).toMatchObject({
+    definition: { ...definition, jobs: [] },
+    principal,
+    updatedAt,
+    history: [],
+  });
 });

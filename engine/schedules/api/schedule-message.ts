@@ -61,10 +61,10 @@ export const scheduleMessage = (
   ...stateFields(scheduleState(view, schedule)),
 });
 
-/** A listed schedule without its state, which costs more than the rest. */
+/** A listed schedule without its jobs and its state, which cost more than the rest. */
 export const outlineMessage = (schedule: Schedule): ScheduleMessage => ({
   ...ScheduleMessage.create(),
-  definition: definitionMessage(schedule, "names"),
+  definition: definitionMessage({ ...schedule, jobs: [] }, "names"),
   principal: schedule.principal,
   updatedAt: schedule.updatedAt,
 });

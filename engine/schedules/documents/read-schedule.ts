@@ -41,6 +41,8 @@ export async function readSchedule(
 ): Read<ScheduleDefinition> {
   if (!isMapping(document)) return parsed(name, document, reading.written);
   if (isScheduleRecord(document)) return readReturned(name, document, reading);
+  if (document["type"] === undefined && document["jobs"] === undefined)
+    return readSingleJob(name, document, reading);
   const whole = await withFlowTemplate(document, { ...reading, noun: "schedule" });
   if (!whole.ok) return whole;
   const { fields: all, written } = whole.value;

@@ -32,5 +32,5 @@ export function keptZone(
   wanted: ZonedFields,
 ): string | undefined {
   if (stored?.timezone !== SCHEDULE_DEFAULTS.timezone) return stored?.timezone;
-  return namesLocalTimes(wanted) && !namesLocalTimes(stored) ? undefined : stored.timezone;
+  return !namesLocalTimes(stored) && namesLocalTimes(wanted) ? undefined : stored.timezone;
 }

@@ -2,7 +2,7 @@ import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { warningTexts } from "../../../documents/checks.ts";
 import { machineName } from "../../../model/jobs/here.ts";
 import { missingWorker } from "../../../scheduler/missing-worker.ts";
-import type { IdleNodes } from "../../../scheduler/unmet-demands.ts";
+import type { IdleNodes, UnmetDemand } from "../../../scheduler/unmet-demands.ts";
 import { idleNodes } from "../../../scheduler/unmet-demands.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { workersOf } from "../../../state/nodes/personal-workers.ts";
@@ -40,7 +40,7 @@ function unplaceableJobs(
   { name: schedule, order }: PutSchedule,
   { principal, jobs: all }: Demands,
 ): readonly RunEffect[] {
-  const unmet = idleNodes(view).unmet;
+  const unmet = unmetDemands(view);
   const lacks = all.flatMap(({ name, demand }) => {
     return lacksOf(demand, unmet).map((lack) => {
       const nodes = [...view.commonNodes.values(), ...workersOf(view, principal)];
@@ -61,6 +61,19 @@ function unplaceableJobs(
       claim,
     }));
   });
+}
+
+/** The schedules of one batch mostly have equal demands. Valid until the state changes. */
+const lastUnmet = new WeakMap<ClusterView, { index: number; uses: number; unmet: UnmetDemand }>();
+/** Dry runs change no state, but each can add a demand to the answers that are kept. */
+const USES_MAX = 1_000;
+
+function unmetDemands(view: ClusterView): UnmetDemand {
+  const last = lastUnmet.get(view);
+  if (last?.index === view.appliedIndex && last.uses++ < USES_MAX) return last.unmet;
+  const { unmet } = idleNodes(view);
+  lastUnmet.set(view, { index: view.appliedIndex, uses: 1, unmet });
+  return unmet;
 }
 
 /** The listed machines that could not run a job. Otherwise only a failover would reveal them. */

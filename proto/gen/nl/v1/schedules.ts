@@ -233,7 +233,7 @@ export interface RunEffect_Claim {
 }
 
 export interface ListSchedulesRequest {
-  /** Omit each schedule's state, runs and alerts. 1.6.0 ignores it. */
+  /** Omit each schedule's jobs, state, runs and alerts. 1.6.0 ignores it. */
   definitionsOnly?: boolean | undefined;
 }
 
