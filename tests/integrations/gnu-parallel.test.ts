@@ -84,7 +84,12 @@ const LONG: readonly Lines[] = [
   script("MAP -- 'printf \"[%s]\"' <lines"),
   script("MAP -- 'x={}; echo \"$x\" ${#x}' <lines"),
   script("MAP -0 -- 'n=$(wc -l <{}); [ $n -gt 3 ] && echo {#} || echo few' <names"),
-  script("MAP -- 'false; echo {}' ::: a"),
+  // A script stops at its first failed command, unless it has `set +e`.
+  ["parallel -- 'false; echo {}' ::: a", "map --shell -- 'set +e; false; echo {}' ::: a"],
+  [
+    "parallel -- 'set -e; false; echo {}' ::: a || echo failed",
+    "map --shell -- 'false; echo {}' ::: a || echo failed",
+  ],
   script("MAP -- 'f() { printf \"[%s]\" \"$1\" {}; }; set -- x; f y' ::: 'a b'"),
   script("MAP -- 'echo {1} >{1}_{2}.log' ::: a 'b c' ::: 1 '>2'"),
   script("MAP -- 'printf \"[%s]\" {} x{}y' ::: 'a b' ::: '' '*'"),
