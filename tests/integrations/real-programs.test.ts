@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
-import { existsSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, lstatSync, mkdirSync, readlinkSync, realpathSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { Lab } from "../cluster/harness/lab.ts";
 import { LocalCluster } from "../cluster/harness/local-cluster.ts";
 import { ENVIRONMENTS, isMissing } from "../support/requirements.ts";
@@ -41,13 +41,20 @@ async function runJob(cwd: string, flags: readonly string[]): Promise<string> {
   return stdout;
 }
 
-/** The virtual environment, and the Python that it links to unless the sandbox has that. */
+/** The virtual environment, and each Python on the way of its links unless the sandbox has that. */
 function pythonVolumes(): readonly string[] {
   const python = join(ENVIRONMENTS.python, "bin", "python");
   if (!existsSync(python)) return [];
-  return [ENVIRONMENTS.python, dirname(dirname(realpathSync(python)))]
+  const programs = [...linkChain(python), realpathSync(python)];
+  return [...new Set(programs.map((program) => dirname(dirname(program))))]
     .filter((path) => !/^\/usr(\/|$)/.test(path))
     .flatMap((path) => ["--volume", `${path}:${path}:ro`]);
+}
+
+/** A path and the targets of its links, as they are written. A directory in them can be a link too. */
+function linkChain(path: string): readonly string[] {
+  if (!lstatSync(path).isSymbolicLink()) return [path];
+  return [path, ...linkChain(resolve(dirname(path), readlinkSync(path)))];
 }
 
 describe.skipIf(isMissing("sandbox"))("the same result as in the shell", () => {
