@@ -326,22 +326,30 @@ test.skipIf(isMissing("snakemake-slurm"))("Snakemake's Slurm executor runs a rul
 });
 
 test.skipIf(isMissing("parsl"))("Parsl starts a block with srun, and cancels it", async () => {
+  // dill cannot pickle code under Python 3.15, so the worker imports Parsl's wrapper by its name.
+  const apps = `import os
+import parsl
+def square(x):
+    return x * x, os.environ["SLURM_STEP_ID"]
+square_app = parsl.python_app(square)
+square = square_app.func
+`;
   const main = `import parsl
+from apps import square_app
 from parsl.executors import HighThroughputExecutor
 from parsl.launchers import SrunLauncher
 from parsl.providers import SlurmProvider
-@parsl.python_app
-def square(x):
-    import os
-    return x * x, os.environ["SLURM_STEP_ID"]
 provider = SlurmProvider(launcher=SrunLauncher(), cmd_timeout=120)
 executor = HighThroughputExecutor(address="127.0.0.1", max_workers_per_node=1, provider=provider)
 with parsl.load(parsl.Config(executors=[executor])):
-    print(*square(7).result())
+    print(*square_app(7).result())
 `;
-  const script = "python main.py; squeue -h -t PD,R -o %j | grep parsl || echo cancelled";
+  const script = `PYTHONPATH=$PWD python main.py
+    squeue -h -t PD,R -o %j | grep parsl || echo cancelled`;
 
-  expect(await run("parsl", script, { "main.py": main })).toEqual(["49 0", "cancelled"]);
+  const lines = await run("parsl", script, { "main.py": main, "apps.py": apps });
+
+  expect(lines).toEqual(["49 0", "cancelled"]);
 });
 
 test.skipIf(isMissing("batchtools"))("batchtools maps a function and kills a job", async () => {
