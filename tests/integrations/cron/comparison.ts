@@ -1,4 +1,5 @@
 import { unreachable } from "../../../engine/lib/assert.ts";
+import { ERROR_CODES } from "../../../engine/model/error-code.ts";
 import { until } from "../../cluster/harness/until.ts";
 import { type CronMachine, HOME } from "./cron-machine.ts";
 import {
@@ -26,6 +27,7 @@ export class Comparison {
   /** The first due time, in Unix milliseconds. */
   readonly #zero = Math.ceil((Date.now() + APPLY_MILLIS) / 60_000) * 60_000;
   #copy: Copy | null = null;
+  #wasCancelledTooLate = false;
 
   constructor(situation: Situation, site: Site) {
     this.#situation = situation;
@@ -54,6 +56,7 @@ export class Comparison {
       situation: { ...this.#situation, from, to },
       answeredAt,
       cancelledAt,
+      wasCancelledTooLate: this.#wasCancelledTooLate,
       byCron: readRuns(box, "cron", this.#zero),
       byNl: readRuns(box, "nl", this.#zero),
       jobs: await readJobs(this.#site, this.#zero),
@@ -158,7 +161,9 @@ export class Comparison {
     const { desk, name } = this.#site;
     const id = await desk.type(`nl ps --all -q --name ${name}-${CANCELLED.name}`);
     // The command waits for a job whose node is away.
-    void desk.attempt(`nl cancel ${id}`);
+    void desk.attempt(`nl cancel ${id}`).then(({ code }) => {
+      this.#wasCancelledTooLate = code === ERROR_CODES.already_over.exit;
+    });
     return this.#now();
   }
 

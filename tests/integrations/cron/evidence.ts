@@ -10,6 +10,8 @@ export type Evidence = {
   /** When the server first answered after the disturbance. A busy machine boots slowly. */
   readonly answeredAt: number;
   readonly cancelledAt: number;
+  /** `nl cancel` was rejected, because the job had already finished. */
+  readonly wasCancelledTooLate: boolean;
   readonly byCron: readonly Run[];
   readonly byNl: readonly Run[];
   readonly jobs: readonly Job[];
@@ -44,6 +46,7 @@ export type Job = {
   readonly node: string;
   readonly time: number;
   readonly state: string;
+  readonly reason: string;
   readonly exitCode: number | null;
   readonly startedAt: number;
   readonly finishedAt: number;
@@ -85,19 +88,20 @@ export function readRuns(machine: CronMachine, side: "cron" | "nl", zero: number
 }
 
 export async function readJobs(site: Site, zero: number): Promise<readonly Job[]> {
-  type Listed = Pick<Job, "name" | "node" | "state" | "exitCode"> &
+  type Listed = Pick<Job, "name" | "node" | "state" | "reason" | "exitCode"> &
     Record<"scheduledAt" | "startedAt" | "finishedAt", string>;
   const jobs: readonly Listed[] = JSON.parse(
     await site.desk.type(`nl ps --all --name '${site.name}-*' -o json`),
   );
-  return jobs.map(({ name, node, state, exitCode, scheduledAt, startedAt, finishedAt }) => ({
-    name: name.slice(site.name.length + 1),
-    node,
-    state,
-    exitCode,
-    time: secondsOf(scheduledAt, zero),
-    startedAt: secondsOf(startedAt, zero),
-    finishedAt: secondsOf(finishedAt, zero),
+  return jobs.map((job) => ({
+    name: job.name.slice(site.name.length + 1),
+    node: job.node,
+    state: job.state,
+    reason: job.reason,
+    exitCode: job.exitCode,
+    time: secondsOf(job.scheduledAt, zero),
+    startedAt: secondsOf(job.startedAt, zero),
+    finishedAt: secondsOf(job.finishedAt, zero),
   }));
 }
 

@@ -13,6 +13,7 @@ export type Script = {
     readonly overlap?: "allow" | "queue" | "replace";
     readonly concurrency?: string;
     readonly once?: true;
+    readonly on_lost?: "rerun";
   };
 };
 
@@ -60,6 +61,7 @@ export const SCRIPTS: readonly Script[] = [
   script("allow", 20, { exitCode: 4, fields: { overlap: "allow" } }),
   script("replace", 20, { fields: { overlap: "replace" } }),
   script("once", 25, { fields: { once: true } }),
+  script("rerun", 25, { fields: { on_lost: "rerun" } }),
   script("key-1", 12, { fields: { concurrency: "a" } }),
   script("key-2", 12, { exitCode: 5, fields: { concurrency: "a" } }),
   CANCELLED,

@@ -55,10 +55,13 @@ const duesOf = ({ byNl }: Evidence): readonly Due[] =>
 
 const isComplete = ({ rows }: Run): boolean => rows.at(-1) === "end";
 
-/** Only a reboot starts a script again. */
+/** Only a reboot starts a script again, and only with `on_lost: rerun` or an unreported start. */
 function checkRepeats({ script, runs }: Due, evidence: Evidence): string | null {
   const [first] = runs;
-  const mayRepeat = first !== undefined && wasRebooted(first, evidence) && !script.fields.once;
+  if (first === undefined) return null;
+  const mayBeUnreported = first.startedAt >= evidence.situation.from - REPORT_SECONDS;
+  const isAllowed = script.fields.on_lost === "rerun" || (mayBeUnreported && !script.fields.once);
+  const mayRepeat = isAllowed && wasRebooted(first, evidence);
   if (runs.length <= (mayRepeat ? 2 : 1)) return null;
   return `started ${runs.length} times, at ${runs.map(({ startedAt }) => startedAt).join(" and ")} s`;
 }
@@ -74,10 +77,19 @@ function checkResult(due: Due, evidence: Evidence): string | null {
   const run = runs.at(-1);
   const job = jobOf(due, evidence);
   if (run === undefined) return job?.state === "completed" ? "is completed without rows" : null;
-  if (script === CANCELLED) return checkCancellation(run, job?.state, evidence);
+  if (script === CANCELLED) return checkCancellation(script, run, evidence);
   if (job?.state === "cancelled" && wasReplaced(due, evidence)) return null;
-  if (job?.state === "failed" && script.fields.once && wasRebooted(run, evidence)) return null;
+  if (failedByReboot(script, run, evidence)) return null;
+  if (job?.reason === "interrupted") return `failed as interrupted, at ${job.finishedAt} s`;
   return compareWithCron(script, run, evidence);
+}
+
+/** Like cron, nl does not repeat a run that a reboot has cut off. Its job fails, and says why. */
+function failedByReboot(script: Script, run: Run, evidence: Evidence): boolean {
+  const job = jobOf({ script, time: run.time }, evidence);
+  if (script.fields.on_lost === "rerun" || !wasRebooted(run, evidence)) return false;
+  const reasons = script.fields.once ? ["node-lost", "agent-fault"] : ["interrupted"];
+  return job?.state === "failed" && reasons.includes(job.reason) && job.exitCode !== 0;
 }
 
 function compareWithCron(script: Script, run: Run, evidence: Evidence): string | null {
@@ -101,9 +113,12 @@ const modelOf = ({ seconds, exitCode }: Script) => ({
 const jobOf = ({ script, time }: Omit<Due, "runs">, { jobs }: Evidence) =>
   jobs.find((job) => job.name === script.name && job.time === time);
 
-function checkCancellation(run: Run, state: string | undefined, evidence: Evidence): string | null {
+/** An accepted cancellation decides the state. Only a reboot may have ended the job before it. */
+function checkCancellation(script: Script, run: Run, evidence: Evidence): string | null {
   const stopAt = whenPresent(evidence.cancelledAt, evidence) + START_SECONDS;
   if (run.endedAt > stopAt) return `still ran at ${run.endedAt} s`;
+  if (evidence.wasCancelledTooLate && failedByReboot(script, run, evidence)) return null;
+  const state = jobOf({ script, time: run.time }, evidence)?.state;
   return state === "cancelled" ? null : `is ${state} instead of cancelled`;
 }
 
