@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { $ } from "bun";
 import * as fc from "fast-check";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { collectArtifacts } from "../../engine/task-host/artifacts/collect-artifacts.ts";
+import { recordUnpackedTime } from "../../engine/task-host/artifacts/unpacked-time.ts";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
 import { isRoot } from "../../engine/task-host/drivers/process/sandbox.ts";
 import { storedInput } from "../../engine/task-host/drivers/standard-input.ts";
@@ -268,6 +270,26 @@ describe.skipIf(isMissing("docker"))("a reused container", () => {
 
     expect(inits).not.toContain("nl-starter");
     expect(await initOf({})).toBe("nl-starter");
+  });
+
+  test.each([
+    ["nothing", "true", "missing"],
+    ["over an uploaded match", "echo new >input", null],
+    ["a new match", "touch output", null],
+  ])("serves an element with an upload and artifacts that writes %s", async (_, write, failure) => {
+    const spec = { upload: "a".repeat(64), artifacts: ["*put"], workdir: "/work" };
+    const command = sh(`${write}; cat /proc/1/comm`);
+    const launch = lab.launch(command, spec);
+    const { attemptId, directory } = launch;
+    const work = withWork(launch);
+    await recordUnpackedTime(launch.spec, directory);
+
+    const { stdout } = await lab.run(command, spec, { attemptId, directory, ...work });
+    const task = { directory, target: join(directory, "output"), needsArtifacts: true };
+    const collected = await collectArtifacts(launch.spec, task);
+
+    expect(stdout).toBe("nl-starter\n");
+    expect<unknown>(collected.failure).toBe(failure);
   });
 
   test("serves one array with one set of limits, and no element after a signal or an exec", async () => {

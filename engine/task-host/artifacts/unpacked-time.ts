@@ -1,4 +1,13 @@
-import { appendFileSync, statSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  lstatSync,
+  readdirSync,
+  readFileSync,
+  type Stats,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import type { JobSpec } from "../../model/job-spec.ts";
 
@@ -9,13 +18,15 @@ import type { JobSpec } from "../../model/job-spec.ts";
  */
 
 const MARK = "unpacked";
+/** Lists the unchanged files of the upload that nl has moved after the task's end. */
+const MOVED = "unpacked-moved";
 /** With a coarser clock, the last files of the upload count as changed. */
 const TICK_MILLIS_MAX = 50;
 
 const mayKeepUpload = ({ artifacts, upload }: JobSpec): boolean =>
   upload !== "" && artifacts.length > 0;
 
-/** `directory` is the task's directory. */
+/** `directory` is the task's directory. Call it again if the files move before the task starts. */
 export async function recordUnpackedTime(spec: JobSpec, directory: string): Promise<void> {
   if (!mayKeepUpload(spec)) return;
   const mark = (): number | null => {
@@ -27,8 +38,32 @@ export async function recordUnpackedTime(spec: JobSpec, directory: string): Prom
   for (let waited = 0; waited < TICK_MILLIS_MAX && mark() === first; waited++) await Bun.sleep(1);
 }
 
-/** Null if no artifact can be a file of the upload. */
-export function unpackedTime(spec: JobSpec, directory: string): number | null {
+/** Call it before the entries of `work` move after the task's end, which changes their ctime. */
+export function recordUnchangedEntries(spec: JobSpec, directory: string, work: string): void {
+  const unpackedAt = unpackedTime(spec, directory);
+  if (unpackedAt === null) return;
+  const unchanged = readdirSync(work, "buffer")
+    .map((name) => lstatSync(Buffer.concat([Buffer.from(`${work}/`), name])))
+    .filter(({ ctimeMs }) => ctimeMs < unpackedAt);
+  writeFileSync(join(directory, MOVED), unchanged.map(identityOf).join("\n"));
+}
+
+/** Recognizes the unchanged files of the upload. Null if no artifact can be one. */
+export function uploadMatcher(
+  spec: JobSpec,
+  directory: string,
+): ((stats: Stats) => boolean) | null {
+  const unpackedAt = unpackedTime(spec, directory);
+  if (unpackedAt === null) return null;
+  const list = join(directory, MOVED);
+  const moved = new Set(existsSync(list) ? readFileSync(list, "utf8").split("\n") : []);
+  return (stats) => stats.ctimeMs < unpackedAt || moved.has(identityOf(stats));
+}
+
+/** A number cannot hold every inode number exactly. */
+const identityOf = ({ ino, mtimeMs }: Stats): string => `${ino} ${mtimeMs}`;
+
+function unpackedTime(spec: JobSpec, directory: string): number | null {
   if (!mayKeepUpload(spec)) return null;
   return statSync(join(directory, MARK), { throwIfNoEntry: false })?.ctimeMs ?? null;
 }

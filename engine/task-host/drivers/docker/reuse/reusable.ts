@@ -1,7 +1,6 @@
 import { posix } from "node:path";
 import { WORK_DIRECTORY } from "../../../../model/files/artifact-paths.ts";
 import type { JobSpec } from "../../../../model/job-spec.ts";
-import { unpackedTime } from "../../../artifacts/unpacked-time.ts";
 import type { Ids } from "../../../files/job-directory.ts";
 import { MS } from "../../launcher/linux.ts";
 import { MountTable } from "../../launcher/mount-table.ts";
@@ -20,10 +19,8 @@ export const ownWork = ({ mounts, directory }: TaskLaunch): Mount | undefined =>
 
 /** Whether the task loses nothing in a container that others use, and that ends with its host. */
 export function mayShareContainer(launch: TaskLaunch): boolean {
-  const { array = "", spec, stdin, directory, env } = launch;
+  const { array = "", spec, stdin, env } = launch;
   if (array === "" || stdin !== null || spec.lacksInput || needsOwnContainer(spec)) return false;
-  // Moving a file changes its ctime, by which a batch script's results are recognized.
-  if (unpackedTime(spec, directory) !== null) return false;
   const words = [...spec.entrypoint, ...spec.command, ...Object.entries(env).flat()];
   const fits = words.length <= WORDS_MAX && Buffer.byteLength(words.join(" ")) <= REQUEST_BYTES_MAX;
   return fits && hasOnlyCommonMounts(launch);

@@ -2,20 +2,21 @@ import type Dockerode from "dockerode";
 import { err, succeeds } from "../../../../lib/result.ts";
 import { SHELL } from "../../../../model/jobs/script-file.ts";
 import { NOT_MEASURED } from "../../../../model/usage/measured-use.ts";
+import { recordUnchangedEntries, recordUnpackedTime } from "../../../artifacts/unpacked-time.ts";
 import type { Ids } from "../../../files/job-directory.ts";
 import { watchScratch } from "../../../hints/watch-scratch.ts";
 import { containerProcesses } from "../../../usage/container-meter.ts";
 import { ElementMeters } from "../../../usage/element-meters.ts";
 import { treeOf } from "../../../usage/tree-usage.ts";
 import { signalNumber, signalOf } from "../../exit-signal.ts";
-import type { RunningTask, TaskExit, TaskLaunch } from "../../task-driver.ts";
+import type { RunningTask, StartGate, TaskExit, TaskLaunch } from "../../task-driver.ts";
 import { type ElementEnd, encodeSignal } from "../../warm/starter-protocol.ts";
 import { type ContainerPlan, workdirOf } from "../container.ts";
 import { openInContainer } from "../exec.ts";
 import { BackgroundReports } from "../init/background-reports.ts";
 import type { Starter } from "./container-starter.ts";
 import { ownWork, starterRequest } from "./reusable.ts";
-import type { SharedWork } from "./shared-work.ts";
+import { isSmall, type SharedWork } from "./shared-work.ts";
 
 export type WarmParts = {
   readonly name: string;
@@ -54,17 +55,23 @@ export class WarmContainer {
   }
 
   /**
-   * Null if the element has not run, or `signal` has aborted and it has been killed. The task's
+   * Null if the element has not run, or the gate has aborted and it has been killed. The task's
    * `exited` resolves when no process of the element exists, and its files are in its directory.
    */
-  async run(launch: TaskLaunch, signal: AbortSignal): Promise<RunningTask | null> {
+  async run(launch: TaskLaunch, gate: StartGate): Promise<RunningTask | null> {
     const { starter, plan, work } = this.#parts;
+    const { signal } = gate;
     const request = starterRequest({ ...plan, launch });
     const own = ownWork(launch)?.source ?? "";
     const wasSpent = this.#isSpent;
     // It stays so if the directory is left half moved.
     this.#isSpent = true;
-    if (request === null || work?.lend(own) === false) return null;
+    if (request === null) return null;
+    const isLent = work?.lend(own) !== false;
+    // A move that was undone has also changed the ctime of files.
+    await recordUnpackedTime(launch.spec, launch.directory);
+    const isAlive = this.#discarded === null && starter.isAlive;
+    if (!isLent || !isAlive || signal.aborted || !gate.mayStart()) return null;
     this.#isSpent = wasSpent;
     this.#meters.reset();
     const reports = new BackgroundReports(this.#parts.name);
@@ -150,8 +157,10 @@ export class WarmContainer {
   #takeWorkBack(launch: TaskLaunch): void {
     const { work } = this.#parts;
     this.#isSpent = true;
+    const own = ownWork(launch)?.source ?? "";
     succeeds(() => {
-      this.#isSpent = work?.takeBack(ownWork(launch)?.source ?? "") === false;
+      if (work !== null && isSmall(own)) recordUnchangedEntries(launch.spec, launch.directory, own);
+      this.#isSpent = work?.takeBack(own) === false;
     });
   }
 

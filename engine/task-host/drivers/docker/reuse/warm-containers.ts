@@ -118,10 +118,10 @@ export class WarmContainers {
   ): Promise<Started> {
     if (gate.signal.aborted || !gate.mayStart()) return aborted();
     if (!warm.isReusable) return null;
-    const task = await warm.run(launch, gate.signal);
+    const task = await warm.run(launch, gate);
     if (task !== null)
       return ok({ ...task, exited: task.exited.finally(() => this.#keep(key, warm)) });
-    if (gate.signal.aborted) return aborted();
+    if (gate.signal.aborted || !gate.mayStart()) return aborted();
     return this.#pool.turnCold(key, launch, "the starter cannot set up an element");
   }
 
