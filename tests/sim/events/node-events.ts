@@ -6,6 +6,7 @@ import type { Fact } from "../../../engine/state/fact.ts";
 import { NOTIFICATION, storedContent } from "../../../engine/state/notifications/notification.ts";
 import { must } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";
+import type { Machine } from "../node/machine.ts";
 import { type NodeProfile, nodeProfile, type ScheduleWorkload } from "../node/node-profile.ts";
 import { RepeatedCommands } from "../node/repeated-commands.ts";
 import type { SimNode } from "../node/sim-node.ts";
@@ -27,6 +28,7 @@ export const eventsProfile = (random: SimRandom): NodeProfile => ({
 /** Checks that no leader repeats or loses what an earlier one has reported. */
 class NodeEvents implements ScheduleWorkload {
   readonly #cluster: SimCluster<SimNode>;
+  readonly #machines: readonly Machine[];
   readonly #commands: RepeatedCommands;
   readonly #teams: TeamChanges;
   readonly #events = new Set<string>();
@@ -34,8 +36,9 @@ class NodeEvents implements ScheduleWorkload {
   /** By node for statuses, and by node and kind for alerts. */
   readonly #lastStates = new Map<string, string>();
 
-  constructor(cluster: SimCluster<SimNode>, random: SimRandom) {
+  constructor(cluster: SimCluster<SimNode>, random: SimRandom, machines: readonly Machine[]) {
     this.#cluster = cluster;
+    this.#machines = machines;
     this.#commands = new RepeatedCommands(cluster, random);
     this.#teams = new TeamChanges(cluster, random);
   }
@@ -50,6 +53,8 @@ class NodeEvents implements ScheduleWorkload {
 
   stop(): void {
     this.#teams.stop();
+    // The nemesis leaves a wrong clock as it is, and its alert then rightly stays.
+    for (const { clock } of this.#machines) clock.wallOffsetMillis = 0;
   }
 
   onFacts(facts: readonly Fact[], view: ClusterView): void {
