@@ -16,7 +16,7 @@ import { isUnfinishedStep } from "../../model/jobs/steps-to-cancel.ts";
 import { flowRecord, stepRecord } from "../../records/flow-record.ts";
 import { jobDetail } from "../../records/job-record.ts";
 import { cancelSteps, rerunRoute as flowRerun } from "../flows/flow-routes.ts";
-import { invalid } from "../http/input.ts";
+import { flag, invalid } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import { type Call, callApi, json, type Route } from "../http/route.ts";
 import { rerunRoute as jobRerun } from "../reruns/job-rerun-route.ts";
@@ -108,7 +108,7 @@ function wordRequest({ id, request }: Call, reads: Verb["reads"]): SelectJobsReq
   const { date, step, stale } = Object.fromEntries(new URL(request.url).searchParams);
   const isOneJob = step !== undefined || reads !== undefined;
   const oneJob = isOneJob ? { step: step ?? "", reads: reads ?? "" } : undefined;
-  const filter = { stale: stale === "true", limit: 1 };
+  const filter = { stale: flag.safeParse(stale).data === true, limit: 1 };
   return SelectJobsRequest.fromPartial({ words: [id], date, oneJob, filter });
 }
 
