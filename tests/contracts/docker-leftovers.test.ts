@@ -9,8 +9,10 @@ import {
   hostDirectory,
   nextHostDirectory,
 } from "../../engine/model/node/host-directories.ts";
+import { helperLabels, labelsOf } from "../../engine/task-host/drivers/docker/container.ts";
 import { createContainer } from "../../engine/task-host/drivers/docker/create.ts";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
+import { LAUNCH } from "../../engine/task-host/drivers/docker/testing/fake-daemon.ts";
 import { PROBE_PREFIX } from "../../engine/task-host/server/abandoned-probes.ts";
 import { hostKeyOf, nodeKeyOf } from "../../engine/task-host/server/host-key.ts";
 import { program } from "../cluster/harness/program.ts";
@@ -143,6 +145,26 @@ describe.skipIf(isMissing("docker"))("the containers of a node", () => {
     await new DockerDriver(host).sweep(() => false);
 
     expect((await containers()).sort()).toEqual([`nl-adopted-${earlier}`, `nl-trial-${foreign}`]);
+  });
+
+  test("include the helpers of a killed host, also for an attempt that is being adopted", async () => {
+    openLab();
+    const host = { hostKey: hostKeys[0] ?? "", directory: lab.directory };
+    const create = async (name: string, labels: Record<string, string>): Promise<string> => {
+      const options = { name: `nl-${name}-${host.hostKey}`, Image: "alpine", Cmd: ["true"] };
+      await new Dockerode().createContainer({ ...options, Labels: labels });
+      return options.name;
+    };
+    const own = helperLabels(host.hostKey, LAUNCH);
+    const inUse = [
+      await create("helper", own),
+      await create("task", labelsOf(host.hostKey, LAUNCH)),
+    ];
+    await create("earlier", { ...own, "nl.helper": crypto.randomUUID() });
+
+    await new DockerDriver(host).sweep(() => true);
+
+    expect((await containers()).sort()).toEqual(inUse);
   });
 
   test("include none that the daemon was still creating when the driver closed", async () => {

@@ -64,6 +64,18 @@ export const labelsOf = (hostKey: string, launch: TaskLaunch): Record<string, st
   "nl.fence": `${launch.fence}`,
 });
 
+const HELPER_LABEL = "nl.helper";
+const PROCESS_KEY = crypto.randomUUID();
+
+/** For a container that this process needs briefly for an attempt. No other host adopts it. */
+export const helperLabels = (hostKey: string, launch: TaskLaunch): Record<string, string> => ({
+  ...labelsOf(hostKey, launch),
+  [HELPER_LABEL]: PROCESS_KEY,
+});
+
+export const isAbandonedHelper = (labels: Readonly<Record<string, string>>): boolean =>
+  (labels[HELPER_LABEL] ?? PROCESS_KEY) !== PROCESS_KEY;
+
 /** The label of a container whose process 1 is nl's init, for a host that adopts it. */
 export const RELAY_LABEL = "nl.relay";
 

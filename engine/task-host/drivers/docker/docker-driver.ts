@@ -25,7 +25,7 @@ import { dockerAddress } from "./address.ts";
 import { adoptContainer } from "./adoption.ts";
 import { type DaemonCapabilities, dockerCapabilities } from "./capabilities.ts";
 import { connectDocker } from "./connect.ts";
-import { containerName, type ImageDefaults, labelsOf } from "./container.ts";
+import { containerName, helperLabels, type ImageDefaults } from "./container.ts";
 import { discard, discardQuietly, finishRemovals } from "./create.ts";
 import { FailedPulls } from "./failed-pulls.ts";
 import { CONFLICT, httpStatus, missingImage, noAnswer, startFailure } from "./failure.ts";
@@ -416,7 +416,7 @@ export class DockerDriver implements TaskDriver {
       // The probe job needs no defaults, and another container would delay the node's start.
       const isProbe = attemptId === this.#probeAttempt;
       if (!image.ok || isProbe || this.#proof?.capabilities.addsDefaults) return image;
-      const labels = labelsOf(this.#host.hostKey, launch);
+      const labels = helperLabels(this.#host.hostKey, launch);
       return ok(await this.#defaults.of(docker, image.value, { labels, signal }));
     } catch (error) {
       return signal.aborted ? aborted() : err(startFailure(error, spec.image || defaultImage));

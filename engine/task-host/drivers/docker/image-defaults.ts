@@ -19,7 +19,7 @@ type Config = {
 
 type Image = Pick<ImageDefaults, "name" | "id">;
 
-/** With the labels of an attempt, a sweep removes the container if this host dies. */
+/** With the labels of a helper, a sweep removes the container if this host dies. */
 type Reading = { readonly labels: Record<string, string>; readonly signal: AbortSignal };
 
 const IMAGES_MAX = 64;

@@ -6,6 +6,7 @@ import { isHostDirectory } from "../../../model/node/host-directories.ts";
 import { hostKeyOf, nodeKeyOf } from "../../server/host-key.ts";
 import { hasTrace } from "../../server/other-hosts.ts";
 import { servingHostPid } from "../../server/task-host-file.ts";
+import { isAbandonedHelper } from "./container.ts";
 import { discard } from "./create.ts";
 
 type Host = { readonly hostKey: string; readonly directory: string };
@@ -25,7 +26,7 @@ export async function sweepContainers(
   const others = hostsOfNode(host.directory);
   const isLeftOver = (labels: Labels): boolean => {
     const hostKey = labels["nl.host"] ?? labels["nl.trial"] ?? "";
-    if (hostKey === host.hostKey) return !isInUse(labels);
+    if (hostKey === host.hostKey) return isAbandonedHelper(labels) || !isInUse(labels);
     const directory = others.get(hostKey);
     if (directory !== undefined) return isAbandoned(directory, labels["nl.attempt"]);
     // The agent deletes the directory of a replaced host that has no attempts.

@@ -4,7 +4,7 @@ import { workDirectories } from "../../../artifacts/artifact-directories.ts";
 import { type Ids, JobDirectory } from "../../../files/job-directory.ts";
 import type { TaskLaunch } from "../../task-driver.ts";
 import type { DaemonCapabilities } from "../capabilities.ts";
-import { containerName, labelsOf } from "../container.ts";
+import { containerName, helperLabels } from "../container.ts";
 import { errorText, httpStatus } from "../failure.ts";
 import { changeOwner, type OwnerChange } from "./change-owner.ts";
 
@@ -70,7 +70,7 @@ export class TaskFiles {
   #change(change: Omit<OwnerChange, "docker" | "name" | "labels">): Promise<boolean> {
     // A busy daemon frees the name of the previous helper long after its removal.
     const name = `${containerName(this.#launch)}-chown-${crypto.randomUUID().slice(0, 8)}`;
-    const labels = labelsOf(this.#hostKey, this.#launch);
+    const labels = helperLabels(this.#hostKey, this.#launch);
     return changeOwner({ docker: this.#docker, name, labels, ...change });
   }
 }
