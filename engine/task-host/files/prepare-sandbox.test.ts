@@ -16,6 +16,7 @@ import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { NO_PERMISSIONS, type Permissions } from "../../model/node/permissions.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
+import { uploadMatcher } from "../artifacts/unpacked-time.ts";
 import { prepareSandbox } from "./prepare-sandbox.ts";
 import { sealedPaths } from "./sealed.ts";
 import { SecretFiles } from "./secret-files.ts";
@@ -136,6 +137,17 @@ describe("the sandbox of a task", () => {
     const directory = join(mounts[0]?.source ?? "", "in");
     expect(readFileSync(join(directory, "a.txt"), "utf8")).toBe("text");
     expect(statSync(directory).mode & 0o777).toBe(0o777);
+  });
+
+  test("does not count a file of the spec in an upload as the job's work", async () => {
+    const archive = Buffer.alloc(1024);
+    const upload = Bun.CryptoHasher.hash("sha256", archive, "hex");
+    await Bun.write(at(`nl/uploads/${upload}.tar`), archive);
+    const file = { path: "/work/out.csv", content: "", executable: false };
+
+    const { spec } = await prepared({ upload, files: [file], artifacts: ["out.csv"] });
+
+    expect(uploadMatcher(spec, at("task"))?.(statSync(at("task/upload/out.csv")))).toBe(true);
   });
 
   test("starts in the artifact directory, unless an image may set the workdir", async () => {
