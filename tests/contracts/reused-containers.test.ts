@@ -272,24 +272,35 @@ describe.skipIf(isMissing("docker"))("a reused container", () => {
     expect(await initOf({})).toBe("nl-starter");
   });
 
-  test.each([
-    ["nothing", "true", "missing"],
-    ["over an uploaded match", "echo new >input", null],
-    ["a new match", "touch output", null],
-  ])("serves an element with an upload and artifacts that writes %s", async (_, write, failure) => {
-    const spec = { upload: "a".repeat(64), artifacts: ["*put"], workdir: "/work" };
+  /** The container's process 1, and why an element with an upload and artifacts fails. */
+  async function collectAfter(write: string, { image = "", array = ARRAY } = {}) {
+    const spec = { image, upload: "a".repeat(64), artifacts: ["*put"], workdir: "/work" };
     const command = sh(`${write}; cat /proc/1/comm`);
     const launch = lab.launch(command, spec);
     const { attemptId, directory } = launch;
     const work = withWork(launch);
     await recordUnpackedTime(launch.spec, directory);
-
-    const { stdout } = await lab.run(command, spec, { attemptId, directory, ...work });
+    const { stdout } = await lab.run(command, spec, { attemptId, directory, array, ...work });
     const task = { directory, target: join(directory, "output"), needsArtifacts: true };
-    const collected = await collectArtifacts(launch.spec, task);
+    return { init: stdout.trim(), failure: (await collectArtifacts(launch.spec, task)).failure };
+  }
 
-    expect(stdout).toBe("nl-starter\n");
-    expect<unknown>(collected.failure).toBe(failure);
+  test.each([
+    ["nothing", "true", "missing"],
+    ["over an uploaded match", "echo new >input", null],
+    ["a new match", "touch output", null],
+  ])("serves an element with an upload and artifacts that writes %s", async (_, write, failure) => {
+    expect<unknown>(await collectAfter(write)).toEqual({ init: "nl-starter", failure });
+  });
+
+  test("agrees with a new one on what the image's user has written to an upload", async () => {
+    const image = await makeImage(["USER 4321:4321"]);
+    const rewrite = "cp -p input /tmp; cp -p /tmp/input .";
+
+    for (const array of ["", ARRAY]) {
+      expect((await collectAfter("true", { image, array })).failure).toBe("missing");
+      expect((await collectAfter(rewrite, { image, array })).failure).toBeNull();
+    }
   });
 
   test("serves one array with one set of limits, and no element after a signal or an exec", async () => {

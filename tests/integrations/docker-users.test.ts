@@ -130,6 +130,21 @@ describe.skipIf(isMissing("root", "ip", "docker", "rootlesskit"))("Docker", () =
       table.push({ nl: setting, "image's user": kind, "job's uid": uid, result: "passed" });
     });
 
+    test.each([
+      ["755", "true", 1],
+      ["700", "true", 1],
+      ["700", "cp -p sub/old /tmp; cp -p /tmp/old sub", 0],
+    ])("with an uploaded match below mode %s, `%s` exits with %d", async (mode, script, code) => {
+      const flags = `--image ${imageOf("named")} --upload stale.tar --artifact sub/old`;
+      await machine.output(`
+        mkdir -p stale/sub; echo old >stale/sub/old; chmod ${mode} stale/sub
+        tar -cf stale.tar -C stale sub`);
+
+      const ran = await machine.run(`nl run ${flags} -- sh -ec '${script}'`);
+
+      expect([ran.code, ran.stderr.includes("wrote no file")]).toEqual([code, code === 1]);
+    });
+
     test("a job can write only to its own directories, and mounts nothing else of the node", async () => {
       const mounts = `grep -Ev ' (/(proc|sys|dev)(/[^ ]*)?|/) ' /proc/mounts | cut -d' ' -f2,4`;
 

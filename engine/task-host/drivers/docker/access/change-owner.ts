@@ -14,11 +14,15 @@ export type OwnerChange = {
   readonly directories: readonly string[];
   /** The IDs as the daemon sees them, or the path of a directory that has this owner. */
   readonly owner: Ids | string;
+  /** Needs a path as `owner`. All other entries keep their owner and their ctime. */
+  readonly onlyDirectories?: boolean;
   readonly signal: AbortSignal;
 };
 
 /** BusyBox's `chown` has no `--reference`. */
 const CHOWN_LIKE = 'owner=$(stat -c %u:%g "$0") && exec chown -hRP "$owner" "$@"';
+const CHOWN_DIRECTORIES_LIKE =
+  'owner=$(stat -c %u:%g "$0") && exec find "$@" -type d -exec chown -h "$owner" {} +';
 
 /**
  * Gives directories with all their contents to another user, and follows no link. Only root can do
@@ -29,17 +33,17 @@ const CHOWN_LIKE = 'owner=$(stat -c %u:%g "$0") && exec chown -hRP "$owner" "$@"
 export async function changeOwner(change: OwnerChange): Promise<boolean> {
   if (process.getuid?.() !== 0)
     return despitePruning(change.signal, () => changeInContainer(change));
-  const { directories, owner, signal } = change;
+  const { signal } = change;
   const env = { PATH: HELPER_PATH };
   const options = { env, stdout: "ignore", stderr: "ignore", signal } as const;
-  return (await Bun.spawn(chownCommand(owner, directories), options).exited) === 0;
+  return (await Bun.spawn(chownCommand(change), options).exited) === 0;
 }
 
 /** With `-h` and `-P`, a link itself changes its owner, and its target does not. */
-const chownCommand = (owner: Ids | string, paths: readonly string[]): string[] =>
+const chownCommand = ({ owner, directories, onlyDirectories }: OwnerChange): string[] =>
   typeof owner === "string"
-    ? ["sh", "-c", CHOWN_LIKE, owner, ...paths]
-    : ["chown", "-hRP", `${owner.uid}:${owner.gid}`, ...paths];
+    ? ["sh", "-c", onlyDirectories ? CHOWN_DIRECTORIES_LIKE : CHOWN_LIKE, owner, ...directories]
+    : ["chown", "-hRP", `${owner.uid}:${owner.gid}`, ...directories];
 
 async function changeInContainer(change: OwnerChange): Promise<boolean> {
   const { docker, name, labels, directories, owner, signal } = change;
@@ -49,10 +53,11 @@ async function changeInContainer(change: OwnerChange): Promise<boolean> {
     name,
     labels,
     image: await unlessAborted(signal, emptyImage(docker)),
-    command: chownCommand(
-      typeof owner === "string" ? "/owner" : owner,
-      files.map(({ Target: target }) => target),
-    ),
+    command: chownCommand({
+      ...change,
+      owner: typeof owner === "string" ? "/owner" : owner,
+      directories: files.map(({ Target: target }) => target),
+    }),
     hasNodePrograms: true,
     hasDaemonIds: true,
     capabilities: ["CHOWN", "DAC_OVERRIDE"],

@@ -1,6 +1,7 @@
 import { readdirSync, statSync } from "node:fs";
 import type Dockerode from "dockerode";
 import { workDirectories } from "../../../artifacts/artifact-directories.ts";
+import { recordUnchangedMatches, recordUnpackedTime } from "../../../artifacts/unpacked-time.ts";
 import { type Ids, JobDirectory } from "../../../files/job-directory.ts";
 import type { TaskLaunch } from "../../task-driver.ts";
 import type { DaemonCapabilities } from "../capabilities.ts";
@@ -36,6 +37,7 @@ export class TaskFiles {
       (isChanged) => (isChanged ? null : "chown failed"),
       errorText,
     );
+    await recordUnpackedTime(this.#launch.spec, this.#launch.directory);
     if (problem === null) return;
     this.#launch.onNote?.(`user ${user.uid} may be unable to write in /work: ${problem}`);
   }
@@ -46,9 +48,17 @@ export class TaskFiles {
     if (own === 0) return true;
     const directories = this.#directories();
     if (!(await hasOtherOwner(directories, own).catch(() => true))) return true;
+    const { spec, directory } = this.#launch;
+    // The task's directory is always nl's. An adopted task may end before the daemon is probed.
+    const change = { directories, owner: directory, signal: NEVER };
+    // A full disk must not keep the files from being taken back.
+    const recordUnchanged = () => recordUnchangedMatches(spec, directory).catch(() => true);
     try {
-      // The task's directory is always nl's. An adopted task may end before the daemon is probed.
-      await this.#change({ directories, owner: this.#launch.directory, signal: NEVER });
+      if (!(await recordUnchanged())) {
+        await this.#change({ ...change, onlyDirectories: true });
+        await recordUnchanged();
+      }
+      await this.#change(change);
       return true;
     } catch (error) {
       return httpStatus(error) !== null;
