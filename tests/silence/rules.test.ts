@@ -234,3 +234,19 @@ test("a frequent dependent whose need fails now and then sends one message a day
     ["the run of 2030-01-07T01", "the run of 2030-01-07T03"],
   );
 });
+
+test("a reminder does not replace a further message that is due with it", async () => {
+  const load = await ScriptedLoad.create({ ...STEP, cron: "0 2 * * *" });
+  const report = { ...STEP, cron: "0 6 * * 1,2", needs: ["load"], approve: "Ship?" };
+  await load.cluster.apply("report", { ...report, notify: "command", alert: { remind: "2d" } });
+  for (const hour of [2, 6]) load.skipToHour(hour, { load: FAILED });
+
+  for (const hour of [26, 30, 50, 55]) load.skipToHour(hour, {});
+
+  const details = load.subjects.flatMap((one) => (one.kind === "alert" ? one.alert.detail : []));
+  expect(details.map((text) => text.slice(0, 21))).toEqual([
+    "the run of 2030-01-07",
+    "the run of 2030-01-08",
+    "still active since 20",
+  ]);
+});

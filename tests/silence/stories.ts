@@ -140,6 +140,19 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
       plan("invoices", weekly(0, 6), { need: "export", expects: on(1, 6) }),
       plan("load", weekly(0, 6), { concurrency: "db", noSuccessHours: 192, expects: on(1, 6) }),
     ]),
+  "a skip and a wait for a need become overdue together": (random) =>
+    story(
+      1,
+      [
+        plan("load", weekly(0, 2), { work: takes(FOR_EVER) }),
+        plan("report", daily(1, 2), {
+          need: "load",
+          catchUp: "all",
+          expects: [on(1, 4), on(1, 4)],
+        }),
+      ],
+      during(down(random), 1, [0, 4]),
+    ),
   "every overlapping run hangs": () =>
     story(5, [
       plan("long", daily(2), { work: takes(FOR_EVER), overlap: "allow", expects: on(3, 2) }),

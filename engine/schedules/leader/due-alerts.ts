@@ -100,17 +100,17 @@ export function reviewSchedule(
     return !detail;
   });
   changes.push(...beginnings(watched, late));
-  const { messages, stuck } = stuckVerdict(watched, alerts);
-  for (const detail of messages)
-    changes.push({ kind: "stuck", state: "firing", detail, jobId: "" });
+  const { message, stuck } = stuckVerdict(watched, alerts);
+  if (message) changes.push({ kind: "stuck", state: "firing", detail: message, jobId: "" });
   const current = alerts.map((one) =>
     stuck && one.kind === "stuck" ? { ...one, detail: stuck.detail } : one,
   );
-  for (const { kind, detail } of dueReminders({
-    ...watched,
-    health: { ...health, alerts: current },
-  }))
-    changes.push({ kind, state: "reminded", detail, jobId: "" });
+  const reminders = dueReminders({ ...watched, health: { ...health, alerts: current } });
+  // In one entry, a reminder would replace a further message of its kind. The next review sends it.
+  if (!reminders.some(({ kind }) => changes.some((one) => one.kind === kind))) {
+    for (const { kind, detail } of reminders)
+      changes.push({ kind, state: "reminded", detail, jobId: "" });
+  }
   const { id: name, revision } = schedule;
   // What needs no message is stored as reviewed too.
   const newCount =
@@ -157,7 +157,7 @@ function stuckVerdict(watched: Review, alerts: readonly Alert[]): ReturnType<typ
   const active = alerts.find(({ kind }) => kind === "stuck");
   const detail = unrunnableDetail(watched.schedule);
   if (detail === undefined) return reviewStuck(watched, active);
-  return { messages: detail === active?.detail ? [] : [detail] };
+  return detail === active?.detail ? {} : { message: detail };
 }
 
 /** A frequent schedule may lose an hour of its times without a message, as in a reboot. */

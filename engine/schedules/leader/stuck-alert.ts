@@ -17,37 +17,39 @@ import type { StuckReview } from "../state/alerts/set-alerts.ts";
  * Example: Monday's report waits for a failed load, and nobody repairs it. Wednesday's report hangs.
  * The skipped Thursday sends the second message, which also stands for Friday.
  */
-type Verdict = { readonly messages: readonly string[]; readonly stuck?: StuckReview | undefined };
+type Verdict = { readonly message?: string | undefined; readonly stuck?: StuckReview | undefined };
 
 /** A time that a message has named can be overdue again later. Older messages are kept while one is. */
 const RECENT_MAX = 10;
 
-/** `stuck` is absent if the stored one is current. */
+/**
+ * `stuck` is absent if the stored one is current. An entry has one message of each kind, so a wait for
+ * a need may be left to the next review. A drop may not, because only one review sees it.
+ */
 export function reviewStuck(review: Review, active: Alert | undefined): Verdict {
   const { view, health } = review;
   const overdue = overdueTimes(review);
   if (view.featureLevel < EACH_TIME_LEVEL)
-    return { messages: active ? [] : overdue.slice(0, 1).map(({ detail }) => detail) };
+    return { message: active ? undefined : overdue[0]?.detail };
   const known = active ? alreadyNamed(review, active) : [];
   const unnamed = overdue.filter((time) => needsMessage(review, known, time));
   const groups = Map.groupBy(
     unnamed.toSorted((a, b) => a.at - b.at),
     awaitsNeed,
   );
-  const news = [...groups.values()].map((times) => messageOf(review, known, times));
-  const newest = news.at(-1);
-  if (newest !== undefined) {
+  const times = groups.get(false) ?? groups.get(true);
+  if (times !== undefined) {
+    const { text, cause, named } = messageOf(review, known, times);
     const isInUse = (one: NamedTimes, i: number): boolean =>
       i >= known.length - RECENT_MAX ||
       !one.until ||
       overdue.some((time) => names(one, time) || endsNamedWait(review, one, time));
-    const named = [...known.filter(isInUse), ...news.map((one) => one.named)];
-    return { messages: news.map(({ text }) => text), stuck: { detail: newest.cause, named } };
+    return { message: text, stuck: { detail: cause, named: [...known.filter(isInUse), named] } };
   }
-  if (active === undefined) return { messages: [] };
+  if (active === undefined) return {};
   const detail = presentDetail(review, active, overdue);
   const isCurrent = detail === active.detail && known.every((one, i) => one === health.named?.[i]);
-  return { messages: [], stuck: isCurrent ? undefined : { detail, named: known } };
+  return isCurrent ? {} : { stuck: { detail, named: known } };
 }
 
 const awaitsNeed = ({ kind }: OwedTime): boolean => kind === "blocked";
