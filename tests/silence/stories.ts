@@ -178,6 +178,20 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
       [plan("invoices", weekly(0, 6), { work: takes(FOR_EVER), expects: [on(1, 6), on(7, 6)] })],
       during("drain", 0, [1, 40]),
     ),
+  "a short run starts after its wait was reported, and the next never gets the key": () =>
+    story(3, [
+      plan("dump", daily(2), {
+        work: (at) => takes(at === on(0, 2) ? 30 : FOR_EVER)(),
+        overlap: "allow",
+        concurrency: "db",
+        expects: on(3, 2),
+      }),
+      plan("load", daily(6), {
+        overlap: "queue",
+        concurrency: "db",
+        expects: [on(1, 6), on(3, 6)],
+      }),
+    ]),
   "a night is skipped under no_success_for": () =>
     story(4, [
       plan("long", daily(2), {

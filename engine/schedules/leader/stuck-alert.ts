@@ -69,9 +69,12 @@ function alreadyNamed(review: Review, { since }: Alert): readonly NamedTimes[] {
 /** With `overlap: replace`, a start shows nothing, because each time has one. */
 function lastProgressAt(review: Review): number {
   const { view, schedule } = review;
-  const { startedAt, finishedAt, submittedAt } = lastResult(review) ?? {};
+  const { at, startedAt, finishedAt, submittedAt } = lastResult(review) ?? {};
   if (schedule.overlap === "replace") return Math.min(review.now, (startedAt && finishedAt) ?? 0);
-  const lastStart = lastStartAmong(view, scheduleJobs(view, schedule));
+  // A short run can start and end between two reviews, and the next may have taken its place.
+  const endedIds = (at && view.scheduledJobs(schedule).byTime.get(at)) ?? [];
+  const ended = [...endedIds].flatMap((jobId) => view.jobs.get(jobId) ?? []);
+  const lastStart = lastStartAmong(view, [...scheduleJobs(view, schedule), ...ended]);
   return Math.max(lastStart ?? 0, (startedAt && submittedAt) ?? 0);
 }
 
