@@ -303,6 +303,18 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
         expects: [on(7, 8), on(8, 6)],
       }),
     ]),
+  "a run that started early finishes, and the next is replaced": () =>
+    story(
+      3,
+      [
+        plan("sync", daily(6), {
+          work: (at) => takes(at === on(1, 6) ? 10 : FOR_EVER)(),
+          overlap: "replace",
+          expects: [on(1, 1), on(3, 6)],
+        }),
+      ],
+      { ...during("ahead", 1, [1, 0.2]), millis: 8 * HOUR },
+    ),
   "a clock is corrected": () =>
     story(2, [plan("nightly", daily(2), { expects: on(1, 2) })], {
       ...during("ahead", 0, [20, 0.2]),

@@ -1,5 +1,8 @@
 import { utcTime } from "../../lib/time/local-time.ts";
 import { EACH_TIME_LEVEL } from "../../model/feature-level.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { isSkipped } from "../../state/jobs/job-kinds.ts";
 import { summarize } from "../../state/log-command.ts";
 import type { Alert } from "../model/schedule.ts";
 import { firstDropSinceEnd, lastResult } from "../state/alerts/dropped-times.ts";
@@ -9,6 +12,7 @@ import { DAY_MILLIS, isFrequent, onClocks, type Review } from "../state/alerts/r
 import type { NamedTimes } from "../state/alerts/schedule-health.ts";
 import { lastStartAmong, scheduleJobs } from "../state/alerts/schedule-jobs.ts";
 import type { StuckReview } from "../state/alerts/set-alerts.ts";
+import { isRunReplaced } from "../state/runs/read-runs.ts";
 
 /**
  * A message of `stuck` stands for its time and the later ones, until a run starts. Any other overdue
@@ -70,12 +74,21 @@ function alreadyNamed(review: Review, { since }: Alert): readonly NamedTimes[] {
 function lastProgressAt(review: Review): number {
   const { view, schedule } = review;
   const { at, startedAt, finishedAt, submittedAt } = lastResult(review) ?? {};
-  if (schedule.overlap === "replace") return Math.min(review.now, (startedAt && finishedAt) ?? 0);
+  if (schedule.overlap === "replace")
+    return Math.min(review.now, Math.max((startedAt && finishedAt) ?? 0, earlyRunEnd(review)));
   // A short run can start and end between two reviews, and the next may have taken its place.
   const endedIds = (at && view.scheduledJobs(schedule).byTime.get(at)) ?? [];
   const ended = [...endedIds].flatMap((jobId) => view.jobs.get(jobId) ?? []);
   const lastStart = lastStartAmong(view, [...scheduleJobs(view, schedule), ...ended]);
   return Math.max(lastStart ?? 0, (startedAt && submittedAt) ?? 0);
+}
+
+/** When a run finished that wrong clocks had started early, or 0. Its time's record does not show it. */
+function earlyRunEnd({ view, schedule }: Review): number {
+  const jobs = scheduleJobs(view, schedule).filter((job) => isRunReplaced(view, job));
+  const isDone = (job: Job) => isJobFinished(job) && (job.state !== "cancelled" || isSkipped(job));
+  if (!jobs.every(isDone)) return 0;
+  return jobs.reduce((last, { run }) => Math.max(last, run?.finishedAt ?? 0), 0);
 }
 
 /** A frequent schedule that fails now and then would otherwise send a message each time. */
