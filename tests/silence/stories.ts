@@ -238,6 +238,24 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
       plan("dump", monthly(2), { work: takes(FOR_EVER), concurrency: "db" }),
       plan("load", daily(6), { concurrency: "db", overlap: "allow", expects: on(4, 6) }),
     ]),
+  "a frequent run waits for a key, and a later time is skipped": () =>
+    story(2, [
+      plan("dump", weekly(0, 2), { work: takes(FOR_EVER), concurrency: "db" }),
+      plan("load", daily(3, 4, 12), { concurrency: "db", expects: on(0, 12) }),
+    ]),
+  "a reboot costs one frequent time, and the next run hangs": (random) =>
+    story(
+      1,
+      [
+        plan("sync", daily(3, 4, 12), {
+          work: takes(FOR_EVER),
+          overlap: "queue",
+          catchUp: "none",
+          expects: on(1, 4),
+        }),
+      ],
+      during(down(random), 0, [3, 0.1]),
+    ),
   "a queue grows": () =>
     story(7, [
       plan("long", daily(2), {
@@ -252,6 +270,39 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
       [plan("invoices", rare(random), { expects: on(4, 6) })],
       during("split", 3, [1, FOR_EVER]),
     ),
+  "the clocks still disagree after a late run has started": () =>
+    story(
+      3,
+      [
+        plan("dump", weekly(0, 2), { work: takes(30), concurrency: "db" }),
+        plan("load", daily(6), { concurrency: "db", expects: [on(1, 6), on(3, 6)] }),
+      ],
+      during("split", 0, [7, FOR_EVER]),
+    ),
+  "the clocks disagree under no_success_for, and one time is not frequent": () =>
+    story(
+      2,
+      [plan("load", daily(3, 4, 12), { noSuccessHours: 74, expects: on(1, 12) })],
+      during("split", 0, [1, FOR_EVER]),
+    ),
+  "a queue stalls under no_success_for, and one time is not frequent": () =>
+    story(2, [
+      plan("load", daily(3, 4, 12), {
+        work: takes(FOR_EVER),
+        overlap: "queue",
+        noSuccessHours: 74,
+        expects: on(1, 12),
+      }),
+    ]),
+  "a frequent run starts after its need's first run, and hangs": () =>
+    story(3, [
+      plan("load", weekly(2, 2)),
+      plan("report", NIGHT_MINUTES, {
+        need: "load",
+        work: takes(26),
+        expects: [on(1, 3), on(3, 3)],
+      }),
+    ]),
   "every second night is skipped": () =>
     story(6, [
       plan("long", daily(2), { work: takes(28), expects: [on(1, 2), on(3, 2), on(5, 2)] }),

@@ -9,7 +9,7 @@ import { PRESENT_TIMES } from "../calendar/moved-times.ts";
 import type { Alert, AlertKind } from "../model/schedule.ts";
 import {
   DAILY_MILLIS,
-  firstDropSinceEnd,
+  firstDropsSinceEnd,
   leavesGap,
   sharesHoliday,
 } from "../state/alerts/dropped-times.ts";
@@ -130,7 +130,7 @@ export function nextReviewAt(stored: Watched, clockAt: UnixMillis = stored.now):
   if (isBusy && blocked.length <= 1) return now;
   const busyAt = isBusy ? now + blocked.length * BLOCKED_RUN_MILLIS : Infinity;
   if (paused) return busyAt;
-  const owedAt = Math.min(nextAt ?? Infinity, firstDropSinceEnd(watched)?.at ?? Infinity);
+  const owedAt = Math.min(nextAt ?? Infinity, firstDropsSinceEnd(watched)[0]?.at ?? Infinity);
   return Math.min(
     busyAt,
     noSuccessForMillis > 0 ? successDueAt(watched) : Infinity,

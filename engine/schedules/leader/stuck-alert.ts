@@ -5,7 +5,9 @@ import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { isSkipped } from "../../state/jobs/job-kinds.ts";
 import { summarize } from "../../state/log-command.ts";
 import type { Alert } from "../model/schedule.ts";
-import { firstDropSinceEnd, lastResult } from "../state/alerts/dropped-times.ts";
+import { firstDropsSinceEnd, lastResult } from "../state/alerts/dropped-times.ts";
+import { isDueJob } from "../state/alerts/graces.ts";
+import { jobWaits } from "../state/alerts/job-waits.ts";
 import { newestCause, overdueTimes } from "../state/alerts/overdue-times.ts";
 import type { OwedTime } from "../state/alerts/owed-times.ts";
 import { DAY_MILLIS, isFrequent, onClocks, type Review } from "../state/alerts/review.ts";
@@ -114,14 +116,17 @@ const endsNamedWait = (review: Review, one: NamedTimes, time: OwedTime): boolean
   names(one, { ...time, kind: "blocked" }) &&
   !(one.until && isFrequent(review, time.at));
 
-/** It also names a frequent drop that is not overdue yet, which would need another message. */
+/** It also names the earlier frequent times, because their own message could come a day too late. */
 function messageOf(review: Review, known: readonly NamedTimes[], times: readonly OwedTime[]) {
   const { schedule, now } = review;
   const first = times[0] as OwedTime;
-  const dropAt = (!awaitsNeed(first) && firstDropSinceEnd(review)?.at) || first.at;
-  const drop = { at: dropAt, kind: "record", detail: "" } as const;
-  const from = known.some((one) => names(one, drop)) ? first.at : Math.min(first.at, dropAt);
-  const others = [...new Set([from, ...times.map(({ at }) => at)])].filter((at) => at !== first.at);
+  const earlier = timesWithoutRun(review)
+    .filter((time) => time.at < first.at && awaitsNeed(time) === awaitsNeed(first))
+    .filter((time) => !known.some((one) => names(one, time)) && isFrequent(review, time.at))
+    .sort((a, b) => a.at - b.at);
+  const from = (earlier[0] ?? first).at;
+  const all = new Set([...earlier, ...times].map(({ at }) => at));
+  const others = [...all].filter((at) => at !== first.at);
   const progress = schedule.overlap === "replace" ? "finishes" : "starts";
   const parts = [
     first.detail,
@@ -130,6 +135,23 @@ function messageOf(review: Review, known: readonly NamedTimes[], times: readonly
   ];
   const named = { from, until: 0, awaitsNeed: awaitsNeed(first), sentAt: now };
   return { text: parts.filter(Boolean).join("; "), cause: first.detail, named };
+}
+
+/** The due times that wait, and the first that were dropped since a run ended. They need not be overdue. */
+function timesWithoutRun(review: Review): readonly OwedTime[] {
+  const { view, schedule, now } = review;
+  const { blocked = [], waiting, manualWaiting = [] } = schedule;
+  const owed = (kind: OwedTime["kind"], at: number): OwedTime => ({ at, kind, detail: "" });
+  const jobs = jobWaits(view, schedule, now)
+    .filter(({ kind, job }) => kind !== "running" && isDueJob(job))
+    .map(({ job }) => owed("job", job.scheduled?.at ?? job.submittedAt));
+  const drops = [...firstDropsSinceEnd(review), ...firstDropsSinceEnd(review, "missed")];
+  return [
+    ...blocked.map(({ at }) => owed("blocked", at)),
+    ...waiting.filter((at) => !manualWaiting.includes(at)).map((at) => owed("queued", at)),
+    ...jobs,
+    ...drops.map(({ at }) => owed("record", at)),
+  ];
 }
 
 /** The cause that a message has named can end long before the alert does. */

@@ -17,7 +17,7 @@ import {
   type Review,
   waitedMillis,
 } from "./review.ts";
-import { unreviewedDrops } from "./schedule-health.ts";
+import { namedUntil, unreviewedDrops } from "./schedule-health.ts";
 
 /** The times that were skipped, missed or replaced, and that are overdue. */
 
@@ -54,20 +54,29 @@ export function lastOverdueDrop(review: Review): OwedTime | undefined {
 
 /** Of a frequent schedule: the first drop after which no run has ended for a day. */
 export function* droppedForDay(review: Review): Generator<OwedTime> {
-  const run = firstDropSinceEnd(review);
-  if (run && waitedMillis(review, inLogTime(review, run.at)) >= DAY_MILLIS)
-    yield owedTime(review, run, ", and no run has ended since");
+  for (const run of firstDropsSinceEnd(review)) {
+    if (waitedMillis(review, inLogTime(review, run.at)) >= DAY_MILLIS)
+      yield owedTime(review, run, ", and no run has ended since");
+  }
 }
 
-/** Undefined if `no_success_for` has set another grace. */
-export function firstDropSinceEnd(review: Review): ScheduledRun | undefined {
+/** The first of all, and the first since `namedUntil`. None if `no_success_for` has set another grace. */
+export function firstDropsSinceEnd(
+  review: Review,
+  selection: "dropped" | "missed" = "dropped",
+): readonly ScheduledRun[] {
   const { view, schedule, health } = review;
-  const { dropped } = view.index(SCHEDULED_RUN).of(schedule);
-  if (dropped.size === 0 || schedule.noSuccessForMillis > 0) return undefined;
+  const times = view.index(SCHEDULED_RUN).of(schedule)[selection];
+  if (times.size === 0 || schedule.noSuccessForMillis > 0) return [];
   const { at: resultAt = 0, finishedAt } = lastResult(review) ?? {};
   const endedAt = onClocks(review, Math.max(finishedAt ?? 0, health.watchedSince));
-  const at = dropped.after(Math.max(resultAt, endedAt));
-  return at && at <= schedule.lastAt ? runAt(view, schedule, at) : undefined;
+  const since = Math.max(resultAt, endedAt);
+  const firsts = new Set(
+    [since, Math.max(since, namedUntil(health) - 1)].map((at) => times.after(at)),
+  );
+  return [...firsts].flatMap(
+    (at) => (at && at <= schedule.lastAt && runAt(view, schedule, at)) || [],
+  );
 }
 
 /** The latest time that has a result. A run that wrong clocks have started early does not count. */

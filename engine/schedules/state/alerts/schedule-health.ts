@@ -183,6 +183,17 @@ export const healthOf = (view: ClusterView, name: string, now: UnixMillis): Sche
 export const dueSince = (health: ScheduleHealth): UnixMillis =>
   health.watchedSinceOnClocks ?? health.watchedSince;
 
+/**
+ * No message of `stuck` that a run has followed stands for the times from this one on. 0 if there is none.
+ *
+ * Example: Monday's message stands until a run starts on Tuesday at 09:00. Monday can remain overdue,
+ * so a rule that finds only the first overdue time must also search from Tuesday at 09:00.
+ */
+export function namedUntil({ alerts, named = [] }: ScheduleHealth): number {
+  if (!alerts.some(({ kind }) => kind === "stuck")) return 0;
+  return Math.max(0, ...named.filter((one) => !one.awaitsNeed).map(({ until }) => until));
+}
+
 export const updateHealth = (
   applying: Applying,
   { id }: Schedule,

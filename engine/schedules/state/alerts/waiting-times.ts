@@ -6,16 +6,22 @@ import { hasWaitedDay, isDueJob, lacksNodeTooLong, seenFor } from "./graces.ts";
 import type { JobWait } from "./job-waits.ts";
 import { type OwedTime, owedToNeeds } from "./owed-times.ts";
 import {
+  DAY_MILLIS,
   dayMillis,
   HOUR_MILLIS,
   inLogTime,
+  isLeftToLimit,
   MINUTE_MILLIS,
   onClocks,
   type Review,
 } from "./review.ts";
+import { namedUntil } from "./schedule-health.ts";
 import { lastStartOf } from "./schedule-jobs.ts";
 
 /** The times that have no job yet, and whose grace has expired. `overdue-jobs.ts` has the others. */
+
+/** A calendar with a time that is not frequent has at most one in each hour of a day. */
+const MIXED_TIMES_MAX = 24;
 
 /**
  * A time that waits for a need is overdue at once if the need is broken, and otherwise after a day.
@@ -34,7 +40,7 @@ export function* overdueForNeeds(review: Review): Generator<OwedTime> {
 }
 
 /**
- * The first time in the queue is overdue by `isQueueStalled`. Each later one then follows after a day of its own.
+ * The first time in the queue is overdue by `isQueueStalled`. Each later one has a day of its own.
  *
  * Example: Monday's run never ends. Tuesday is overdue first, and Wednesday on Thursday.
  */
@@ -43,11 +49,13 @@ export function* overdueInQueue(review: Review, waits: readonly JobWait[]): Gene
   const { id, waiting, absence } = schedule;
   const [at, ...later] = waiting;
   if (at === undefined) return;
-  if (waits.length === 0 && !isAway(schedule)) return yield* overdueWithoutCause(review, at);
-  if (!isQueueStalled(review, waits, at)) return;
+  if (waits.length === 0 && !isAway(schedule)) {
+    for (const one of waiting) yield* overdueWithoutCause(review, one);
+    return;
+  }
   const awaited = absence?.awaited ?? `an earlier run (job ${waits[0]?.job.id})`;
   const detail = `runs have been waiting since ${utcTime(at)} for ${awaited}; see: nl schedule history ${id}`;
-  yield { at, kind: "queued", detail };
+  if (isQueueStalled(review, waits, at)) yield { at, kind: "queued", detail };
   for (const one of later.filter((time) => hasWaitedDay(review, time))) {
     const cause = `is waiting for ${awaited}; see: nl schedule history ${id}`;
     yield { at: one, kind: "queued", detail: `the run of ${utcTime(one)} ${cause}` };
@@ -93,8 +101,23 @@ export function* heldUpAcrossPause(review: Review, waits: readonly JobWait[]): G
 
 /** The leader decides no time while the clocks disagree, or are far behind the last decided time. */
 export function* overdueUndecided(review: Review): Generator<OwedTime> {
-  yield* overdueWithoutCause(review, firstUndecided(review), review.schedule.jitterMillis);
+  const { schedule, health, times } = review;
+  const [first, until] = [firstUndecided(review), namedUntil(health)];
+  const firsts = first < until ? [first, times.next(schedule, until - 1)] : [first];
+  for (const at of new Set(firsts.flatMap((one) => [one, firstWithUsualGrace(review, one)])))
+    yield* overdueWithoutCause(review, at, schedule.jitterMillis);
   yield* overdueAfterSetBack(review);
+}
+
+/** From `from` on, the first time that is not left to `no_success_for`, if it is a day old; else `from`. */
+function firstWithUsualGrace(review: Review, from: number): number {
+  const { schedule, times, clockAt } = review;
+  let at = from;
+  for (let i = 0; i < MIXED_TIMES_MAX && at + DAY_MILLIS <= clockAt; i++) {
+    if (!isLeftToLimit(review, at)) return at;
+    at = times.next(schedule, at);
+  }
+  return from;
 }
 
 export function firstUndecided({ schedule, times }: Review): number {

@@ -42,6 +42,7 @@ const SELECTIONS = {
   // The alert `missed` reports the times of an outage, and a need's holiday may be harmless.
   dropped: (run) =>
     !run.isExcepted && ["absence", "replaced", "skipped"].includes(dropOf(run) ?? ""),
+  missed: (run) => dropOf(run) === "outage",
 } satisfies Readonly<Record<string, (run: ScheduledRun) => boolean>>;
 
 type Selection = keyof typeof SELECTIONS;
