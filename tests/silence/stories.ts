@@ -227,6 +227,12 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
       ],
       during(away(random), 0, [3, 5.1]),
     ),
+  "a frequent schedule that keeps no time has no node": () =>
+    story(
+      1,
+      [plan("tick", daily(3, 4, 5), { overlap: "allow", catchUp: "none", expects: on(0, 4) })],
+      during("lost", 0, [2, FOR_EVER]),
+    ),
   "a node has a free slot only now and then": () =>
     story(
       0,

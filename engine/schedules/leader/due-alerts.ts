@@ -5,12 +5,14 @@ import { isAboutRemovedField } from "../../model/jobs/removed-fields.ts";
 import { activeMillis } from "../../state/cluster/pause.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { summarize } from "../../state/log-command.ts";
 import { PRESENT_TIMES } from "../calendar/moved-times.ts";
 import type { Alert, AlertKind } from "../model/schedule.ts";
 import {
   DAILY_MILLIS,
   firstDropsSinceEnd,
   leavesGap,
+  lostBefore,
   sharesHoliday,
 } from "../state/alerts/dropped-times.ts";
 import { dueReminders } from "../state/alerts/due-reminders.ts";
@@ -52,6 +54,8 @@ import { unrunnableDetail } from "./unrunnable-steps.ts";
 const KEEP_ALERT_MILLIS = 7 * 24 * 3_600_000;
 /** A review reads every blocked run, so each of them delays the next review by this much. */
 const BLOCKED_RUN_MILLIS = 1_000;
+/** The times of an hour, at one a second. Any earlier ones have had a message. */
+const BRIEF_TIMES_MAX = 3_600;
 
 /** Each returns what is wrong, or undefined. */
 const CONDITIONS = {
@@ -142,8 +146,9 @@ export function nextReviewAt(stored: Watched, clockAt: UnixMillis = stored.now):
 function* beginnings(watched: Review, late: string | undefined): Generator<AlertChange> {
   const { health } = watched;
   for (const incident of unreportedIncidents(health)) {
-    const { kind, detail, jobId } = incident;
-    if (kind !== "missed" || !isBrief(watched, incident))
+    const { kind, jobId } = incident;
+    const detail = kind === "missed" ? missedDetail(watched, incident) : incident.detail;
+    if (detail !== undefined)
       yield { kind, state: "firing", detail, jobId: kind === "leftovers" ? "" : jobId };
   }
   for (const [kind, find] of Object.entries({ ...CONDITIONS, done_by: () => late })) {
@@ -160,11 +165,18 @@ function stuckVerdict(watched: Review, alerts: readonly Alert[]): ReturnType<typ
   return detail === active?.detail ? {} : { message: detail };
 }
 
-/** A frequent schedule may lose an hour of its times without a message, as in a reboot. */
-function isBrief(watched: Review, { at }: Incident): boolean {
+/**
+ * A frequent schedule may lose an hour of its times without a message, as in a reboot. If it then
+ * loses more, the message names the times of that hour too.
+ */
+function missedDetail(watched: Review, { at, detail }: Incident): string | undefined {
   const { view, schedule } = watched;
   const [run] = runsBefore(view, schedule, at + 1);
-  return run !== undefined && !leavesGap(watched, run);
+  if (run === undefined) return detail;
+  if (!leavesGap(watched, run)) return undefined;
+  const earlier = [...lostBefore(watched, run).take(BRIEF_TIMES_MAX)].reverse();
+  if (earlier.length === 0) return detail;
+  return `${detail}; also without a result: ${summarize(earlier, utcTime)}`;
 }
 
 function resolution(watched: Review, alert: Alert): string | false {

@@ -93,15 +93,18 @@ export function lastResult({ view, schedule, clockAt }: Review): ScheduledRun | 
  * Example: a schedule of every minute may lose 60 times in a row, and an hourly one a single time.
  */
 export function leavesGap(review: Review, last: ScheduledRun): boolean {
-  const { view, schedule, times, clockAt } = review;
+  const { schedule, times, clockAt } = review;
   const next = times.next(schedule, last.missed?.until ?? last.at);
   const since = Math.max(next, clockAt) - HOUR_MILLIS;
-  if (last.at < since) return true;
-  for (const run of runsBefore(view, schedule, last.at)) {
-    if (run.drop !== "outage" && run.drop !== "absence") return false;
-    if (run.at < since) return true;
+  return last.at < since || lostBefore(review, last).some((at) => at < since);
+}
+
+/** The times that outages and absences have cost directly before this one, newest first. */
+export function* lostBefore({ view, schedule }: Review, { at }: ScheduledRun): Generator<number> {
+  for (const run of runsBefore(view, schedule, at)) {
+    if (run.drop !== "outage" && run.drop !== "absence") return;
+    yield run.at;
   }
-  return false;
 }
 
 function isOverdueAtOnce(review: Review, run: ScheduledRun): boolean {
