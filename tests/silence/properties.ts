@@ -99,6 +99,9 @@ const hasFinished = ({ exitCode }: Line): boolean => exitCode !== undefined;
 const alertsOf = (messages: readonly Message[]) =>
   messages.filter(({ kind }) => kind !== "failure");
 
+/** A time is decided before any job starts at that instant, which the lines cannot show. */
+const startsJustAfter = (line: Line, at: number): boolean => line.at < at && line.startedAt === at;
+
 /** Properties 1 and 2. Any later result stands for a frequent time. */
 function* resultOrMessage(known: Case): Generator<Finding> {
   const { scenario, plan, lines } = known;
@@ -115,7 +118,10 @@ function* resultOrMessage(known: Case): Generator<Finding> {
       line.endedAt <= deadline &&
       !scenario.disturbances.some(({ from }) => Math.abs(from - line.endedAt) < MINUTE);
     const isMadeUp = (line: Line): boolean =>
-      time.isFrequent && hasFinished(line) && time.at < line.endedAt && line.endedAt <= deadline;
+      time.isFrequent &&
+      hasFinished(line) &&
+      (time.at < line.endedAt || startsJustAfter(line, time.at)) &&
+      line.endedAt <= deadline;
     if (own.some(isUnderWay) || lines.some(isMadeUp)) continue;
     if (!wasReported(known, time, deadline))
       yield { kind: "miss", text: `no result and no message for ${timeText(time.at)}` };
@@ -149,15 +155,19 @@ function wasReported(known: Case, { at, isFrequent }: DueTime, deadline: number)
     if (isEnd || receivedAt > deadline || (end?.receivedAt ?? Infinity) < from) return false;
     if (kind === "no_success_for") return isFrequent;
     const named = namedTimes(message, known);
-    return named !== null && named.first <= at && from < named.until;
+    if (named === null || at < named.first) return false;
+    const starts = known.plan.overlap === "replace" ? [] : known.lines;
+    const isJustBefore = from === named.until && starts.some((one) => startsJustAfter(one, from));
+    return from < named.until || isJustBefore;
   });
 }
 
 /** Property 3. It also holds for the part of a history that precedes its first trouble. */
-function* quietIfHealthy({ scenario, plan, times, lines, messages }: Case): Generator<Finding> {
+function* quietIfHealthy(known: Case): Generator<Finding> {
+  const { scenario, plan, times, lines, messages } = known;
   const [first] = messages;
   if (first === undefined || hasBrokenNeed(scenario, plan, first.receivedAt)) return;
-  if (hasLostOtherTime(scenario, plan, first.receivedAt)) return;
+  if (hasLostOtherTime(scenario, plan, first.receivedAt) || namesLateCatchUp(known, first)) return;
   const isHealthy = ({ at, next }: DueTime): boolean => {
     const [line, again] = lines.filter((one) => one.at === at);
     const isPunctual = line !== undefined && at <= line.startedAt && line.startedAt < at + HOUR;
@@ -194,6 +204,18 @@ function hasLostOtherTime({ disturbances }: Scenario, plan: Plan, now: number): 
     const isResumed = schedule === plan.name && until <= now && now <= until + SLACK;
     return isResumed && plan.catchUp !== "none" && hasTime(from, until);
   });
+}
+
+/** A paused time that `catch_up` starts is due. It has no line while it waits for a need or a key. */
+function namesLateCatchUp(known: Case, message: Message): boolean {
+  const { scenario, plan, lines } = known;
+  const at = namedTimes(message, known)?.first;
+  if (at === undefined || plan.catchUp === "none" || lines.some((one) => one.at === at))
+    return false;
+  return scenario.disturbances.some(
+    ({ schedule, from, until }) =>
+      schedule === plan.name && from <= at && at <= until && until + HOUR <= message.receivedAt,
+  );
 }
 
 /** The first half of property 4. `stuck` is sent again only for a time that it has not named. */

@@ -239,6 +239,20 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
       [plan("tick", { minutes: [0, 30] }, { expects: on(0, 2) })],
       ...[1, 4, 7].map((hour) => during("full", 0, [hour, 2.9])),
     ),
+  "a paused time catches up, and never gets the key": () =>
+    story(
+      3,
+      [
+        plan("dump", weekly(0, 2), { work: takes(FOR_EVER), concurrency: "db" }),
+        plan("load", weekly(0, 6), { concurrency: "db", expects: on(1, 10) }),
+      ],
+      { ...during("pause", 0, [4, 6]), schedule: "load" },
+    ),
+  "a time is skipped at the instant at which a reported run starts": () =>
+    story(3, [
+      plan("dump", weekly(0, 2), { work: takes(52), concurrency: "db" }),
+      plan("load", daily(6), { work: takes(1), concurrency: "db", expects: on(1, 6) }),
+    ]),
   "a key is never released": () =>
     story(10, [
       plan("dump", monthly(2), { work: takes(FOR_EVER), concurrency: "db" }),
