@@ -145,15 +145,19 @@ export function nextReviewAt(stored: Watched, clockAt: UnixMillis = stored.now):
 
 function* beginnings(watched: Review, late: string | undefined): Generator<AlertChange> {
   const { health } = watched;
-  for (const incident of unreportedIncidents(health)) {
+  yield* incidentMessages(watched);
+  for (const [kind, find] of Object.entries({ ...CONDITIONS, done_by: () => late })) {
+    const detail = health.alerts.some((one) => one.kind === kind) ? undefined : find(watched);
+    if (detail) yield { kind: kind as AlertKind, state: "firing", detail, jobId: "" };
+  }
+}
+
+function* incidentMessages(watched: Review): Generator<AlertChange> {
+  for (const incident of unreportedIncidents(watched.health)) {
     const { kind, jobId } = incident;
     const detail = kind === "missed" ? missedDetail(watched, incident) : incident.detail;
     if (detail !== undefined)
       yield { kind, state: "firing", detail, jobId: kind === "leftovers" ? "" : jobId };
-  }
-  for (const [kind, find] of Object.entries({ ...CONDITIONS, done_by: () => late })) {
-    const detail = health.alerts.some((one) => one.kind === kind) ? undefined : find(watched);
-    if (detail) yield { kind: kind as AlertKind, state: "firing", detail, jobId: "" };
   }
 }
 
