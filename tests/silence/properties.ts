@@ -149,16 +149,16 @@ const earliestOf = ({ disturbances }: Scenario, at: number): number =>
 /** An active alert excuses only the times that its messages have named, or else frequent ones. */
 function wasReported(known: Case, { at, isFrequent }: DueTime, deadline: number): boolean {
   const from = earliestOf(known.scenario, at);
+  const isJustBeforeStart =
+    known.plan.overlap !== "replace" && known.lines.some((line) => startsJustAfter(line, from));
+  const precedes = (until: number) => from < until || (from === until && isJustBeforeStart);
   return alertsOf(known.messages).some((message, i, all) => {
     const { kind, isEnd, receivedAt } = message;
     const end = all.slice(i + 1).find((one) => one.kind === kind && one.isEnd);
     if (isEnd || receivedAt > deadline || (end?.receivedAt ?? Infinity) < from) return false;
     if (kind === "no_success_for") return isFrequent;
     const named = namedTimes(message, known);
-    if (named === null || at < named.first) return false;
-    const starts = known.plan.overlap === "replace" ? [] : known.lines;
-    const isJustBefore = from === named.until && starts.some((one) => startsJustAfter(one, from));
-    return from < named.until || isJustBefore;
+    return named !== null && named.first <= at && precedes(named.until);
   });
 }
 
