@@ -1,9 +1,17 @@
 import { expect, test } from "bun:test";
+import { SYSTEM_PATH } from "../../engine/task-host/drivers/process/system-path.ts";
 import type { ExecLaunch } from "../../engine/task-host/drivers/task-driver.ts";
 import { type DriverLab, firstOutput, type StartedTask, typed } from "./driver-lab.ts";
 
+type Traits = {
+  readonly isSandbox: boolean;
+  readonly isImageless: boolean;
+  readonly array?: string;
+};
+
 /** An exec command runs in the task's sandbox, with no more privileges, and does not outlive it. */
-export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox: boolean }): void {
+export function runsPrograms(lab: DriverLab, traits: Traits): void {
+  const { isSandbox, isImageless, array } = traits;
   const runsOn = ["sh", "-c", "echo mine >place; echo up; sleep 1000"];
 
   test("runs an exec command inside the task's sandbox", async () => {
@@ -95,6 +103,8 @@ export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox
     expect([exit.exitCode, exit.killedProcesses ?? []]).toEqual([0, []]);
   });
 
+  if (array && isImageless) entersStartingElement(lab);
+
   if (!isSandbox) return;
   test("an exec command sees the task's processes, and none of the host's", async () => {
     const started = await lab.start(["sh", "-c", "echo up; exec sleep 4711"]);
@@ -104,6 +114,19 @@ export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox
 
     expect(ran.stdout).toContain("sleep 4711");
     expect(ran.stdout).not.toContain("bun");
+  });
+}
+
+/** A starter reports an element before it executes the command. A long PATH widens that gap. */
+function entersStartingElement(lab: DriverLab): void {
+  test("an exec command enters an element that is still searching for its program", async () => {
+    const PATH = `${"/-:".repeat(10_000)}${SYSTEM_PATH}`;
+    const started = await lab.start(["sleep", "1000"], { env: { PATH } });
+
+    const ran = await lab.open(started, ["/bin/sh", "-c", "exit 5"]);
+
+    expect(ran.code).toBe(5);
+    await stop(lab, started);
   });
 }
 

@@ -8,13 +8,13 @@ import type { Plan } from "../launcher/plan.ts";
 import type { TaskCgroup } from "../process/cgroups.ts";
 import { execInTask } from "../process/exec.ts";
 import { type LaunchedProcess, launchProcess } from "../process/launch-process.ts";
-import { descendantsOf, sendSignal } from "../process/process-table.ts";
+import { descendantsOf, pidNamespace, processName, sendSignal } from "../process/process-table.ts";
 import { ProcessTree } from "../process/process-tree.ts";
 import type { Sandbox, WarmPlan } from "../process/sandbox.ts";
 import { parseFailure, processesBelow, sandboxProcesses } from "../process/sandbox-init.ts";
 import type { OutputStream, RunningTask, TaskExit, TaskLaunch } from "../task-driver.ts";
 import { OVERHEAD_BYTES_MAX } from "./backlogs.ts";
-import { becomeStarter } from "./become-starter.ts";
+import { becomeStarter, STARTER_NAME } from "./become-starter.ts";
 import { ElementBackground } from "./element-background.ts";
 import { type ElementEnd, NO_LISTENER, RELEASE, StarterDecoder } from "./starter-protocol.ts";
 import type { WorkHandover } from "./work-handover.ts";
@@ -46,6 +46,9 @@ const AGE_MILLIS_MAX = 60_000;
 const ERROR_CHARACTERS_MAX = 500;
 const KILL_ROUNDS_MAX = 250;
 const KILL_PAUSE_MILLIS = 2;
+/** Only a hung file system delays a command this long. An exec session then fails to enter. */
+const COMMAND_WAIT_MILLIS_MAX = 10_000;
+const COMMAND_PAUSE_MILLIS = 2;
 
 /** A sandbox and a cgroup in which a starter runs the elements of one array or backlog in turn. */
 export class WarmSandbox {
@@ -250,6 +253,7 @@ export class WarmSandbox {
       },
       signal: async (signal) => !hasEnded && tree.signal(signal),
       open: async (program) => {
+        if (spend() && sandbox.isNamespace) await awaitCommand(tree.mainPid());
         const target = { sandbox, launch, cgroup, mainPid: spend() ? tree.mainPid() : null };
         const opened = await execInTask(target, program);
         // Without a namespace or a cgroup, nothing else ends it with the element.
@@ -295,6 +299,17 @@ export class WarmSandbox {
 /** An element dies with its starter. Only a signal to the starter can be the job's doing. */
 function exitWithStarter(exit: TaskExit): TaskExit {
   return exit.signal === "" ? { ...exit, lostDetail: "the process that started it failed" } : exit;
+}
+
+/**
+ * Until an element executes its command, it shares the memory of its starter, which is not
+ * dumpable. An ordinary user cannot open its namespaces meanwhile.
+ */
+async function awaitCommand(pid: number | null): Promise<void> {
+  if (pid === null) return;
+  const isHidden = (): boolean => pidNamespace(pid) === null && processName(pid) === STARTER_NAME;
+  const deadline = performance.now() + COMMAND_WAIT_MILLIS_MAX;
+  while (isHidden() && performance.now() < deadline) await Bun.sleep(COMMAND_PAUSE_MILLIS);
 }
 
 /** Orphans become children of the starter, so they can be found only while it is alive. */
