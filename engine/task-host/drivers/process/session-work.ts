@@ -1,6 +1,5 @@
-import { readdirSync, readlinkSync } from "node:fs";
-import { orNull } from "../../../lib/result.ts";
 import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
+import { descriptorsOf, openPipes } from "./open-pipes.ts";
 import { processName } from "./process-table.ts";
 
 /** Whether a process is in the session of a job's command. A daemon has left it. */
@@ -33,8 +32,10 @@ export function sessionWork(pids: readonly number[], isInSession: IsInSession): 
   const members = pids.filter(isInSession);
   if (members.length === 0) return members;
   const daemons = pids.filter((pid) => !members.includes(pid));
-  const pipes = new Set(daemons.flatMap(openFiles).filter((file) => file.startsWith("pipe:")));
-  return members.filter((pid) => !pipes.has(openFile(pid, "0")) && processName(pid) !== "sleep");
+  const pipes = new Set(openPipes(daemons.flatMap(descriptorsOf)).map(({ name }) => name));
+  const inputs = pipes.size === 0 ? [] : openPipes(members.map((pid) => ({ pid, fd: "0" })));
+  const readers = new Set(inputs.filter(({ name }) => pipes.has(name)).map(({ pid }) => pid));
+  return members.filter((pid) => !readers.has(pid) && processName(pid) !== "sleep");
 }
 
 /** Its session in each pid namespace, from the outermost. Empty if it has exited. */
@@ -42,9 +43,3 @@ function sessionIds(pid: number): readonly number[] {
   const line = tryReadFile(`/proc/${pid}/status`, "latin1")?.match(/^NSsid:\s+(.*)$/m)?.[1];
   return line?.split(/\s+/).map(Number) ?? [];
 }
-
-const openFiles = (pid: number): readonly string[] =>
-  (orNull(() => readdirSync(`/proc/${pid}/fd`)) ?? []).map((fd) => openFile(pid, fd));
-
-const openFile = (pid: number, fd: string): string =>
-  orNull(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? "";
