@@ -10,7 +10,9 @@ const DEADLINE = "engine/schedules/leader/deadline.ts";
 
 /** The tests for what the random histories cannot see, or seldom reach. */
 const DETECTORS: Readonly<Record<string, string>> = {
+  C1: "loads/rare-histories",
   C2: "loads/rare-histories",
+  C7: "loads/rare-histories",
   C8: "loads/rare-histories",
   C9: "loads/rare-histories",
   C10: "loads/stored-values",
@@ -33,7 +35,7 @@ const mutant = (id: string, what: string, ...edits: readonly Edit[]): Mutant => 
 
 /** Bugs by which an incremental load skips or repeats rows, or its alerts and dependents are wrong. */
 export const CARRY_MUTANTS: readonly Mutant[] = [
-  mutant("C1", "a failed run stores its result", {
+  mutant("C1", "a backfill continues from the result of a run with parameters", {
     file: CARRY,
     find: " || !isSuccess(run)",
     replace: "",

@@ -18,7 +18,6 @@ test.each([
   ["a failed poll after the day's load", 291],
   ["a late file, and then a missing one", 545],
   ["lost files that are computed again with more rows", 921],
-  ["a restore between two sinks", 1_224],
   ["a second poll that has the cursor and finds nothing", 3_416],
   ["the rerun of an empty array", 3_469],
   ["a report's backfill after a change of the load's time", 6_025],

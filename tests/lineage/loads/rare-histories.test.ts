@@ -1,7 +1,10 @@
 import { expect, test } from "bun:test";
 import { rerunJob } from "../../../engine/api/reruns/rerun-job.ts";
+import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
+import { runSchedule } from "../../../engine/schedules/api/change-schedule.ts";
+import { BackfillScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { ALICE } from "../api-cluster.ts";
-import { HOUR } from "../weeks/definition.ts";
+import { DAY, HOUR } from "../weeks/definition.ts";
 import { FRIDAYS, ZONE } from "./calendar.ts";
 import { LoadCluster, successOf, type Task } from "./load-cluster.ts";
 
@@ -9,6 +12,8 @@ import { LoadCluster, successOf, type Task } from "./load-cluster.ts";
 
 const READ = { result: "cursor.json", carry: true, empty_on_exit: 99 };
 const FORK = { read: READ, x: { after: "read" }, y: { after: "read" } };
+
+const timestamp = (at: number): string => `${new Date(at).toISOString().slice(0, 19)}Z`;
 
 /**
  * Starts at 21:10 in Paris, two days before the clocks go back. The tasks exit with `codes` in turn,
@@ -78,6 +83,39 @@ test("a read that computes lost files again does not provide the cursor", async 
 
   expect(tasks[2]?.name).toBe("read");
   expect([undefined, "1"]).toContain(cursor());
+});
+
+test("a read that a restore repeats between two sinks keeps its first result", async () => {
+  const { cluster, tasks, pass, cursor } = await createLoad({});
+  cluster.jobsLeft = 2;
+  pass(1);
+
+  cluster.backUp()();
+  cluster.jobsLeft = Number.POSITIVE_INFINITY;
+  pass(1);
+
+  expect(tasks.map(({ carry }) => carry)).toEqual([true, false, true, false]);
+  expect(cursor()).toBe("1");
+});
+
+test("the backfill of a missed time does not continue from a run with parameters", async () => {
+  const fields = { parameters: [{ name: "target", default: "main" }], jobs: { read: READ } };
+  const { cluster, tasks, pass } = await createLoad(fields);
+  pass(1);
+  const run = { name: "load", jobId: cluster.newId(), parameters: { target: "scratch" } };
+  successOf(await runSchedule(cluster.context, ALICE, run));
+  pass(1);
+  const [from, to] = [timestamp(cluster.nl.now), timestamp(cluster.nl.now + DAY)];
+  cluster.nl.wait(2 * DAY);
+  pass(1);
+
+  const range = { name: "load", from, to, backfillId: cluster.newId() };
+  successOf(
+    await backfillSchedule(cluster.context, ALICE, BackfillScheduleRequest.fromPartial(range)),
+  );
+  pass(1);
+
+  expect(tasks.map(({ env }) => env["NL_PREVIOUS_RESULT"])).toEqual([undefined, "1", "1", "1"]);
 });
 
 test("a poll that finds work in a rerun does not complete the run without its sinks", async () => {
