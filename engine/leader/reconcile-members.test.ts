@@ -185,6 +185,29 @@ describe("the leader reconciles the membership", () => {
     expect(cluster.settles([1, 2, 3, 4, 5].filter((id) => id !== healthy.peerId))).toBe(true);
   });
 
+  test("the voters of one machine keep their votes while two others have just lost power", () => {
+    const cluster = new MembersCluster(5, 5);
+    const leader = cluster.leader();
+    const remote = cluster.nodes.filter((node) => node !== leader).slice(0, 2);
+    cluster.world.advance(2_000);
+
+    for (const { peerId } of remote) cluster.network.cut(peerId);
+    // Their new addresses make three machines, so two voters of the first should become standbys.
+    for (const { nodeId } of remote) {
+      const node = { ...registration(nodeId), rpcAddress: `${nodeId}:7171` };
+      cluster.run({ kind: "register-node", node });
+    }
+    cluster.world.advance(5_000);
+
+    expect(votersOf(leader.replica)).toHaveLength(5);
+    expect(leader.replica.status().role).toBe("leader");
+    cluster.network.heal();
+    cluster.world.advance(5_000);
+    expect(votersOf(leader.replica)).toEqual(
+      [leader, ...remote].map(({ peerId }) => peerId).toSorted(),
+    );
+  });
+
   test("a learner that has just lost power is not promoted", () => {
     const cluster = new MembersCluster(3, 3);
     cluster.admit("learner");

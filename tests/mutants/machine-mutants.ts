@@ -11,6 +11,12 @@ const mutant = (id: string, what: string, ...edits: readonly Edit[]): Mutant => 
   edits,
 });
 
+/** The simulator does not demote a voter during an outage that the leader has yet to notice. */
+const tested = (...parts: Parameters<typeof mutant>): Mutant => ({
+  ...mutant(...parts),
+  detectedBy: { tests: "engine/leader/reconcile-members.test.ts" },
+});
+
 /** Bugs in the votes, copies and exemption of machines, and in the prediction of their loss. */
 export const MACHINE_MUTANTS: readonly Mutant[] = [
   mutant("MA1", "only the machine id groups servers", {
@@ -23,12 +29,12 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
     find: "return chooseVoters({",
     replace: "return voters.union(ready) ?? chooseVoters({",
   }),
-  mutant("MA3", "a demotion needs no probe", {
+  tested("MA3", "a demotion needs no probe", {
     file: RECONCILE,
     find: " && !voters.includes(id)",
     replace: "",
   }),
-  mutant("MA4", "a demotion needs no majority", {
+  tested("MA4", "a demotion needs no majority", {
     file: PLAN,
     find: "leavesMajority(now, all) ? all : additions",
     replace: "[...(leavesMajority(now, required) ? required : additions), ...demotions]",
