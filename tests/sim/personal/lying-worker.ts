@@ -15,7 +15,7 @@ import {
 } from "../../../engine/model/ids.ts";
 import { HOST_LABEL } from "../../../engine/model/jobs/constraints.ts";
 import { MACHINE_LABEL } from "../../../engine/model/jobs/here.ts";
-import { instanceOf } from "../../../engine/model/node/instance.ts";
+import { INSTANCE_LABEL, instanceOf } from "../../../engine/model/node/instance.ts";
 import type { HostBeat, HostOrders } from "../../../engine/platform/host-link.ts";
 import type { TaskStatus } from "../../../engine/platform/task-host.ts";
 import type { Principal } from "../../../engine/security/identity.ts";
@@ -49,11 +49,14 @@ export class LyingWorker implements PersonalParts {
   /** It reports every task as running, whatever the leader orders. */
   ignoresStops = false;
   readonly #options: Options;
+  /** A worker that names its instance only in some registrations is rejected as its own copy. */
+  readonly #namesInstance: boolean;
   #call: LeaderCall | null = null;
 
   constructor(options: Options) {
-    const { nodeId, owner } = options;
+    const { nodeId, owner, random } = options;
     this.#options = options;
+    this.#namesInstance = random.chance(0.5);
     this.certificate = { kind: "node", nodeId, personal: { owner, storeId: storeIdOf(nodeId) } };
   }
 
@@ -74,6 +77,7 @@ export class LyingWorker implements PersonalParts {
   /** It claims every user's account, and the machine and the account of the servers. */
   forgeRegistration(node: RegisterNode): RegisterNode {
     const { fleet, random, nodeId } = this.#options;
+    const { [INSTANCE_LABEL]: instance = "", ...labels } = node.labels;
     return {
       ...node,
       roles: random.pick([["worker"], ["server", "worker"]] as const),
@@ -81,7 +85,8 @@ export class LyingWorker implements PersonalParts {
       slots: random.pick([node.slots, 10_000]),
       memoryBytes: random.pick([node.memoryBytes, 2 ** 50]),
       labels: {
-        ...(random.chance(0.7) ? siteLabels(fleet.firstSite, nodeId) : node.labels),
+        ...(random.chance(0.7) ? siteLabels(fleet.firstSite, nodeId) : labels),
+        ...(this.#namesInstance && { [INSTANCE_LABEL]: instance }),
         ...Object.fromEntries(USERS.map((user) => [`nl.account/${user}`, ""])),
         [HOST_LABEL]: HOST,
         [MACHINE_LABEL]: HOST,

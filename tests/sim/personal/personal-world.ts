@@ -20,6 +20,7 @@ import {
   changeLeader,
   claimForeignData,
   claimOldLevel,
+  lagBehindCluster,
   offerForeignJob,
   type Personal,
   removeAndReturn,
@@ -29,7 +30,15 @@ import {
 } from "./scenes.ts";
 import { BYSTANDER, OWNERS, Work } from "./work.ts";
 
-const STEPS = [runJobs, offerForeignJob, claimForeignData, sleep, claimOldLevel, changeLeader];
+const STEPS = [
+  runJobs,
+  offerForeignJob,
+  claimForeignData,
+  sleep,
+  claimOldLevel,
+  lagBehindCluster,
+  changeLeader,
+];
 const STEP_COUNT = 6;
 
 /** The worlds of the `personal` layer: two users' workers lie, while a third user works. */

@@ -82,6 +82,22 @@ export function claimOldLevel(scene: Scene, personal: Personal): void {
   work.awaitCopies(jobId);
 }
 
+/** Its registration is accepted, but a job with a newer field waits until it is upgraded. */
+export function lagBehindCluster({ client, work }: Scene, personal: Personal): void {
+  const { nodeId, owner } = personal;
+  restartAt(personal, OLDEST_LEVEL);
+  client.await("older workers register", () => {
+    const level = client.view().nodes.get(nodeId)?.featureLevel;
+    return level === OLDEST_LEVEL ? "" : `${nodeId} is at level ${level}`;
+  });
+  const jobId = work.submit(owner, { ...HERE, mayLackArtifacts: true });
+  client.wait(500);
+  const state = work.stateOf(jobId);
+  must(state === "pending", "workers get no jobs above their level", () => `${jobId} is ${state}`);
+  restartAt(personal, FEATURE_LEVEL);
+  work.awaitCopies(jobId);
+}
+
 function restartAt({ worker, liar }: Personal, level: number): void {
   liar.featureLevel = level;
   worker?.crash();
