@@ -7,7 +7,7 @@ import { mayFix, repetitionOf } from "./guards.ts";
 import type { Part } from "./parts.ts";
 import type { PartResult } from "./run-part.ts";
 
-/** The results of the newest release. They are written once every part has passed. */
+/** The committed results, with which a clone starts. Some can be of an earlier version. */
 export const RECORD_PATH = "tests/release-results.jsonl";
 /** The results so far. Git ignores them, so that a release needs only one commit for its results. */
 export const PENDING_PATH = "dist/test-results/release-results.jsonl";
