@@ -5,7 +5,7 @@ import { value } from "../../engine/api/testing/live-cluster.ts";
 import { scriptedHost } from "./every-command/scripted-host.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { LAST_RELEASE, oldBuild, RELEASE_1_1, type Release } from "./harness/old-build.ts";
+import { oldBuild, RELEASE_1_1, RELEASE_1_6, type Release } from "./harness/old-build.ts";
 import { isAlive } from "./harness/processes.ts";
 import { FormerWork } from "./harness/releases/former-work.ts";
 import { output } from "./harness/releases/old-pipelines.ts";
@@ -65,7 +65,7 @@ describe("a running cluster from before 1.6.0", () => {
 });
 
 describe("a cluster of 1.6.0 with a removed feature", () => {
-  const HELD = { NL_HOLD_LEVEL: `${LAST_RELEASE.featureLevel}` };
+  const HELD = { NL_HOLD_LEVEL: `${RELEASE_1_6.featureLevel}` };
   const SCHEDULE_LINE = /schedule\s+load:\s+load\s+will\s+fail:\s+artifacts.*NL_OUTPUTS/s;
   let pair: Pair;
   let pendingId: string;
@@ -73,7 +73,7 @@ describe("a cluster of 1.6.0 with a removed feature", () => {
   let stored: Awaited<ReturnType<typeof readLoad>>;
 
   beforeAll(async () => {
-    pair = await startRelease(LAST_RELEASE);
+    pair = await startRelease(RELEASE_1_6);
     const { old, lab } = pair;
     const run = "echo rows >day.csv; echo $((NL_PREVIOUS_RESULT + 1))";
     const common = { cron: "@yearly", here: ".", run, result: { from: "stdout" }, carry: true };

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { OLDEST_LEVEL } from "../../engine/model/feature-level.ts";
 import { TEST_MILLIS } from "../support/test-settings.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { buildRelease, LAST_RELEASE, RELEASE_1_5, RELEASES } from "./harness/old-build.ts";
+import { buildRelease, RELEASE_1_5, RELEASE_1_6, RELEASES } from "./harness/old-build.ts";
 import { OldCluster } from "./harness/releases/old-cluster.ts";
 import { createHistory, readStored } from "./harness/releases/old-history.ts";
 import { OldPersonalWorker } from "./harness/releases/old-personal-worker.ts";
@@ -77,7 +77,7 @@ test("an upgrade of 1.6.0 names the personal workers and task hosts of 1.5.0", a
   await OldPersonalWorker.create(cluster);
   const id = await cluster.submit(witness.script("sleep 600"), cluster.onNode("n1"));
   await until("the job runs", () => witness.starts(id) === 1);
-  const binary = await buildRelease(LAST_RELEASE, lab.path("last-nl"));
+  const binary = await buildRelease(RELEASE_1_6, lab.path("last-nl"));
   await cluster.stopWorker();
   await output(cluster.old, ["cluster", "leave", "w1", "--yes"]);
   await output(await LocalCluster.allocate(lab, "dev", [binary]), ["up", "--upgrade"]);

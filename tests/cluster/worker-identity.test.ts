@@ -18,7 +18,7 @@ import { isMissing } from "../support/requirements.ts";
 import { writeBootTools } from "./harness/boot-tools.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { LAST_RELEASE, oldBuild } from "./harness/old-build.ts";
+import { oldBuild, RELEASE_1_6 } from "./harness/old-build.ts";
 import { isAlive } from "./harness/processes.ts";
 import { program } from "./harness/program.ts";
 import { runNl } from "./harness/run-nl.ts";
@@ -43,12 +43,12 @@ describe.skipIf(isMissing("root"))("a worker node", () => {
   let worker: Worker;
 
   beforeAll(async () => {
-    const release = await oldBuild(lab, LAST_RELEASE);
+    const release = await oldBuild(lab, RELEASE_1_6);
     cluster = await startCluster("dev", release);
     worker = await Worker.join(cluster, "kept", on(BOX, release));
   });
 
-  test("returns after a power cut under servers of the previous release", async () => {
+  test("returns after a power cut under servers of 1.6.0", async () => {
     const newer = await Worker.join(cluster, "newer", on(BOX));
 
     await newer.restart(on({ ...BOX, boot: "second" }), () => newer.killTaskHosts());

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "
 import { copyFileSync, renameSync } from "node:fs";
 import { dirname } from "node:path";
 import { Lab } from "../cluster/harness/lab.ts";
-import { buildRelease, RELEASE_1_5, RELEASES } from "../cluster/harness/old-build.ts";
+import { buildRelease, RELEASE_1_5, RELEASE_1_6 } from "../cluster/harness/old-build.ts";
 import { installBinary } from "../cluster/harness/program.ts";
 import { until } from "../cluster/harness/until.ts";
 import { isMissing } from "../support/requirements.ts";
@@ -22,8 +22,6 @@ import {
 setDefaultTimeout(900_000);
 
 /** Real crons and a real mail server are the oracle for `nl crontab`. The minutes are real too. */
-
-const RELEASE_1_6 = RELEASES[10];
 
 const VARIANTS = CRONS.flatMap((cron): Variant[] => [
   { cron, user: "ann" },

@@ -13,7 +13,7 @@ import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import { Lab } from "../cluster/harness/lab.ts";
 import { MANUAL } from "../cluster/harness/manual-page.ts";
 import { HUB_ADDRESS } from "../cluster/harness/network.ts";
-import { buildRelease, isInHistory, LAST_RELEASE } from "../cluster/harness/old-build.ts";
+import { buildRelease, isInHistory, RELEASE_1_6 } from "../cluster/harness/old-build.ts";
 import { installBinary } from "../cluster/harness/program.ts";
 import { until } from "../cluster/harness/until.ts";
 import { isMissing, toolPath } from "../support/requirements.ts";
@@ -35,7 +35,7 @@ const RECIPES = readFileSync(`${MANUAL}/runbook.md`, "utf8")
   .split(/^## /m);
 
 const isSkipped =
-  isMissing("root", "ip", "nft", "ssh", "sshd") || !(await isInHistory(LAST_RELEASE));
+  isMissing("root", "ip", "nft", "ssh", "sshd") || !(await isInHistory(RELEASE_1_6));
 
 describe.skipIf(isSkipped)("three servers of release 1.5.0", () => {
   let lab: Lab;
@@ -81,7 +81,7 @@ describe.skipIf(isSkipped)("three servers of release 1.5.0", () => {
 
   beforeAll(async () => {
     lab = new Lab();
-    copyFileSync(await buildRelease(LAST_RELEASE, lab.path("release")), lab.path("nl-old"));
+    copyFileSync(await buildRelease(RELEASE_1_6, lab.path("release")), lab.path("nl-old"));
     copyFileSync(lab.path("nl-old"), lab.path("nl"));
     fleet = await SshFleet.create(lab);
     symlinkSync(lab.path("nl"), lab.path("bin/nl"));
@@ -128,7 +128,7 @@ describe.skipIf(isSkipped)("three servers of release 1.5.0", () => {
     expect(meanwhile).toEqual([false, false, true]);
     expect(OLD_HOSTS.map(runsOld)).toEqual([true, true, true]);
     expect(readdirSync(host("three").path("lib/nl"))).toEqual(["nl"]);
-    expect(await level()).toBe(LAST_RELEASE.featureLevel);
+    expect(await level()).toBe(RELEASE_1_6.featureLevel);
     await fleet.nl("run", "--require", "node=one", "--", "true");
   });
 
@@ -143,7 +143,7 @@ describe.skipIf(isSkipped)("three servers of release 1.5.0", () => {
     const upgrade = await type("laptop", "nl cluster upgrade --binary nl-old");
     const add = await fleet.run("cluster", "add", "--binary=nl-old", "one");
 
-    const problem = `supports feature level ${LAST_RELEASE.featureLevel}, but the cluster is at`;
+    const problem = `supports feature level ${RELEASE_1_6.featureLevel}, but the cluster is at`;
     expect(first.stderr).toContain("no way back");
     expect(upgrade.output).toContain(problem);
     expect(add.stderr).toContain(problem);

@@ -92,6 +92,7 @@ export const RELEASES = [
 export const RELEASE_1_1: Release = RELEASES[4];
 export const RELEASE_1_3: Release = RELEASES[6];
 export const RELEASE_1_5: Release = RELEASES[9];
+export const RELEASE_1_6: Release = RELEASES[10];
 export const LAST_RELEASE: Release = RELEASES.at(-1) ?? RELEASES[0];
 
 const repository = join(import.meta.dir, "..", "..", "..");

@@ -1,14 +1,14 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { extractRelease, isInHistory, LAST_RELEASE } from "../../cluster/harness/old-build.ts";
+import { extractRelease, isInHistory, RELEASE_1_6 } from "../../cluster/harness/old-build.ts";
 
-/** The last release's pages by name, with its README as `README`. Empty in a shallow clone. */
+/** The pages of 1.6.0 by name, with its README as `README`. Empty in a shallow clone. */
 export async function releasedPages(): Promise<ReadonlyMap<string, string>> {
-  if (!(await isInHistory(LAST_RELEASE))) return new Map();
+  if (!(await isInHistory(RELEASE_1_6))) return new Map();
   const directory = mkdtempSync(join(tmpdir(), "nl-manual-"));
   try {
-    await extractRelease(LAST_RELEASE, directory, ["README.md", "cmd/help/*.md"]);
+    await extractRelease(RELEASE_1_6, directory, ["README.md", "cmd/help/*.md"]);
     const paths = readdirSync(join(directory, "cmd/help"))
       .filter((name) => name !== "README.md")
       .sort()

@@ -3,11 +3,11 @@ import { readClusterFile } from "../../../../cmd/data-root/cluster-file.ts";
 import { ownerFlag } from "../../../../cmd/up/owner-flag.ts";
 import type { ClusterStatus, Job } from "../../../../engine/client/client.ts";
 import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
-import { FEATURE_LEVEL } from "../../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../../engine/model/feature-level.ts";
 import { newJob } from "../jobs.ts";
 import { Lab } from "../lab.ts";
 import { LocalCluster } from "../local-cluster.ts";
-import { LAST_RELEASE, oldBuild, type Release } from "../old-build.ts";
+import { oldBuild, type Release } from "../old-build.ts";
 import { isAlive } from "../processes.ts";
 import { program } from "../program.ts";
 import { until } from "../until.ts";
@@ -45,7 +45,7 @@ export class OldCluster {
   readonly connectWith: Connect;
   readonly client: GrpcClient;
   /** The release can be upgraded while it runs, and has `outputs`. */
-  readonly isLast: boolean;
+  readonly isSupported: boolean;
   readonly witness: Witness;
   readonly webhook: Webhook;
   readonly hasWorker: boolean;
@@ -62,8 +62,8 @@ export class OldCluster {
     this.old = parts.old;
     this.now = parts.now;
     this.webhook = parts.webhook;
-    this.isLast = release === LAST_RELEASE;
-    this.cli = this.isLast ? parts.old : parts.now;
+    this.isSupported = release.featureLevel >= OLDEST_LEVEL;
+    this.cli = this.isSupported ? parts.old : parts.now;
     this.connectWith = parts.connectWith;
     this.client = this.connect();
     this.witness = new Witness(parts.lab.path("witness"));

@@ -42,7 +42,7 @@ export class OldPersonalWorker {
   /** Her client and her worker are still those of the release. One before 1.6.0 is rejected. */
   async expectUnchanged(serverId: string): Promise<void> {
     expect(await listWorkers(this.#cluster)).toEqual([this.#nodeId]);
-    if (!this.#cluster.isLast) return;
+    if (!this.#cluster.isSupported) return;
     await this.#expectWorker(this.#cluster.oldProgram);
     await this.#expectToRun(this.#cluster.old, serverId);
   }

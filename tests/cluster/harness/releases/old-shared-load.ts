@@ -80,7 +80,7 @@ export class OldSharedLoad {
     const member = this.#connectMember(now.addressOf(serverId));
     try {
       await this.#expectStored(member);
-      if (this.#cluster.isLast) await this.#run(member, empty("3"));
+      if (this.#cluster.isSupported) await this.#run(member, empty("3"));
     } finally {
       member.close();
     }
@@ -110,8 +110,9 @@ export class OldSharedLoad {
   }
 
   async #apply(program: LocalCluster, cron: string): Promise<void> {
-    const { old, lab, isLast } = this.#cluster;
-    const files = program === old && !isLast ? { artifacts: [ARTIFACT] } : { outputs: "optional" };
+    const { old, lab, isSupported } = this.#cluster;
+    const files =
+      program === old && !isSupported ? { artifacts: [ARTIFACT] } : { outputs: "optional" };
     const schedule = {
       cron,
       paused: true,

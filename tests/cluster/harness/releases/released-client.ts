@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { connect, GrpcClient } from "../../../../engine/client/grpc-client.ts";
 import type { Lab } from "../lab.ts";
 import type { LocalCluster } from "../local-cluster.ts";
-import { addDependencies, extractRelease, LAST_RELEASE } from "../old-build.ts";
+import { addDependencies, extractRelease, RELEASE_1_6 } from "../old-build.ts";
 
 export type Connect = typeof connect;
 
@@ -13,7 +13,7 @@ const REQUEST_MILLIS = 30_000;
 export async function releasedConnect(lab: Lab): Promise<Connect> {
   const directory = lab.path("released-client");
   mkdirSync(directory);
-  await extractRelease(LAST_RELEASE, directory, ["engine", "proto", "package.json", "bun.lock"]);
+  await extractRelease(RELEASE_1_6, directory, ["engine", "proto", "package.json", "bun.lock"]);
   await addDependencies(directory);
   return (await import(join(directory, "engine/client/grpc-client.ts"))).connect;
 }
