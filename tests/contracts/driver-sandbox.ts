@@ -18,6 +18,9 @@ import { readArtifacts } from "../../engine/task-host/artifacts/read-artifacts.t
 import { runsTier } from "../support/tier.ts";
 import type { DriverLab } from "./driver-lab.ts";
 
+/** As root, a chosen ID makes the driver search all system files of the machine. */
+const CHOOSES_IDS = runsTier("ci") || process.getuid?.() !== 0;
+
 const sh = (script: string): readonly string[] => ["sh", "-c", script];
 
 /** The command options of a job mean the same in every driver. */
@@ -96,8 +99,7 @@ export function providesEnvironment(lab: DriverLab): void {
     expect(stdout).toEndWith("\nnobody\n/tmp\n");
   });
 
-  // As root, a chosen ID makes the driver search all system files of the machine.
-  if (runsTier("ci") || process.getuid?.() !== 0) {
+  if (CHOOSES_IDS) {
     test("a job with a shared mount does not get the ID of an account of the node", async () => {
       const allowedIds = { uids: [], gids: [65_534], account: undefined };
       const hasRealIds = process.getuid?.() === 0 || lab.driver.name === "docker";
@@ -196,29 +198,31 @@ const LEAVE =
 
 /** What Docker leaves to the image, or does in its own way. */
 export function namesEverything(lab: DriverLab): void {
-  test("the job's hostname resolves, and every user has a name", async () => {
-    const ids = { uid: 4321, gid: 4322 };
+  if (CHOOSES_IDS) {
+    test("the job's hostname resolves, and every user has a name", async () => {
+      const ids = { uid: 4321, gid: 4322 };
 
-    const { stdout } = await lab.run(
-      sh("id -u; id -g; id -un; grep -cw `uname -n` /etc/hosts"),
-      {},
-      ids,
+      const { stdout } = await lab.run(
+        sh("id -u; id -g; id -un; grep -cw `uname -n` /etc/hosts"),
+        {},
+        ids,
+      );
+
+      expect(stdout).toBe("4321\n4322\njob\n1\n");
+    });
+
+    test.if(process.getuid?.() === 0)(
+      "a job does not start if its ids did not take effect",
+      async () => {
+        // To the kernel this id means "leave unchanged".
+        for (const ids of [{ uid: 2 ** 32 - 1 }, { gid: 2 ** 32 - 1 }]) {
+          const ran = await lab.run(["id"], {}, ids).catch(String);
+
+          expect(ran).toContain("not-started");
+        }
+      },
     );
-
-    expect(stdout).toBe("4321\n4322\njob\n1\n");
-  });
-
-  test.if(process.getuid?.() === 0)(
-    "a job does not start if its ids did not take effect",
-    async () => {
-      // To the kernel this id means "leave unchanged".
-      for (const ids of [{ uid: 2 ** 32 - 1 }, { gid: 2 ** 32 - 1 }]) {
-        const ran = await lab.run(["id"], {}, ids).catch(String);
-
-        expect(ran).toContain("not-started");
-      }
-    },
-  );
+  }
 
   test("has the node's processors and the listed parts of its /etc, and no others", async () => {
     const paths = ["/sys/devices/system/cpu/online", "/etc/os-release", "/etc/shells"];

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
+import { runsTier } from "../../../tests/support/tier.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { literalCommand } from "../../model/jobs/default-name.ts";
@@ -213,7 +214,8 @@ for (const shell of ["dash", "bash", "busybox"]) {
         expect(stdout.trim()).toBe(succeeds(before, last, context.isTested ?? false) ? "ok" : "");
       });
 
-      await fc.assert(property, { seed: shell.charCodeAt(1) + shell.charCodeAt(0), numRuns: 50 });
+      const seed = shell.charCodeAt(1) + shell.charCodeAt(0);
+      await fc.assert(property, { seed, numRuns: runsTier("ci") ? 50 : 15 });
     });
 
     test.each([
