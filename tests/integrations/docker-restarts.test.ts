@@ -162,10 +162,13 @@ describe.skipIf(isMissing("root", "ip", "docker"))("a Docker job", () => {
 
     test("is lost if its input was still open, and completes if all had arrived", async () => {
       const open = startJob("step stop; wc -l", "-i");
-      const whole = startJob(`lines=$(wc -l); ${SETTLE}; step stop; echo $lines`, "-i");
+      const whole = startJob(`lines=$(wc -l); echo read; step stop; echo $lines`, "-i");
       for (const job of [open, whole]) await job.stdin.write(rows(3));
       await Promise.all([open.stdin.flush(), whole.stdin.end()]);
       for (const job of [open, whole]) await job.reached("stop");
+      await until("the output arrives", () => whole.printed() !== "");
+      // The input has arrived only once the daemon has answered the task host again. This takes several answers.
+      await startJob("true").end();
 
       await restart(LIVE_RESTORE);
       for (const job of [open, whole]) job.release("stop");
@@ -173,7 +176,7 @@ describe.skipIf(isMissing("root", "ip", "docker"))("a Docker job", () => {
       const cut = await open.end();
       expect(cut.code).not.toBe(0);
       expect(cut.stderr).toContain("its input was interrupted when Docker restarted");
-      expect(await whole.end()).toMatchObject({ code: 0, stdout: "3\n" });
+      expect(await whole.end()).toMatchObject({ code: 0, stdout: "read\n3\n" });
     });
   });
 

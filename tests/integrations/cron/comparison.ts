@@ -41,6 +41,7 @@ export class Comparison {
     await this.#reach(this.#situation.from);
     const from = this.#now();
     const end = await this.#disturb();
+    const disturbedAt = this.#now();
     const hasServer = disturbance !== "server outage" && node !== "only node";
     await this.#reach((this.#situation.from + this.#situation.to) / 2);
     const earlyCancellation = hasServer ? await this.#cancel() : null;
@@ -54,6 +55,7 @@ export class Comparison {
     await this.#awaitBacklog();
     return {
       situation: { ...this.#situation, from, to },
+      disturbedAt,
       answeredAt,
       cancelledAt,
       wasCancelledTooLate: this.#wasCancelledTooLate,

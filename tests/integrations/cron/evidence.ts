@@ -7,6 +7,8 @@ import { SCRIPTS, type Situation } from "./situations.ts";
 export type Evidence = {
   /** With the times at which the disturbance really began and ended. */
   readonly situation: Situation;
+  /** When the disturbance had taken full effect. A busy machine needs seconds to cut the power. */
+  readonly disturbedAt: number;
   /** When the server first answered after the disturbance. A busy machine boots slowly. */
   readonly answeredAt: number;
   readonly cancelledAt: number;

@@ -66,9 +66,9 @@ function checkRepeats({ script, runs }: Due, evidence: Evidence): string | null 
   return `started ${runs.length} times, at ${runs.map(({ startedAt }) => startedAt).join(" and ")} s`;
 }
 
-const wasRebooted = ({ startedAt, endedAt }: Run, { situation }: Evidence): boolean =>
+const wasRebooted = ({ startedAt, endedAt }: Run, { situation, disturbedAt }: Evidence): boolean =>
   situation.disturbance === "reboot" &&
-  startedAt <= situation.from + 1 &&
+  startedAt <= disturbedAt &&
   endedAt >= situation.from - REPORT_SECONDS;
 
 /** A run has the rows and the exit code that it has under cron, and nl reports them. */
