@@ -84,7 +84,7 @@ export class OldCluster {
     const up = await old.nl(words, { env: { ...SNAPSHOTS, ...allowed, ...settings } });
     if (up.code !== 0) throw new Error(`nl up failed: ${up.stderr}`);
     const now = await LocalCluster.allocate(lab, "dev");
-    const connectWith = await releasedConnect(lab);
+    const connectWith = await releasedConnect();
     const cluster = new OldCluster(release, { oldProgram, lab, old, now, webhook, connectWith });
     if (cluster.hasWorker)
       await cluster.#joinWorker([...oldProgram, "agent", ...release.driverFlags]);
