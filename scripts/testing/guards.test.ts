@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { CLUSTER_AREAS, INTEGRATION_AREAS } from "./file-areas.ts";
+import { CLUSTER_AREAS, INTEGRATION_AREAS, SMALL_SERVER_AREAS } from "./file-areas.ts";
 import { matcherOf, mayFix, repetitionOf } from "./guards.ts";
 import { moduleGraph, withImporters } from "./import-graph.ts";
 import { PARTS, type Part } from "./parts.ts";
@@ -11,7 +11,7 @@ const RELEASE = PARTS.filter(({ tier }) => tier === "release").map((part): Part 
   const paths = part.paths();
   return { ...part, paths: () => paths };
 });
-const AREAS = { ...CLUSTER_AREAS, ...INTEGRATION_AREAS };
+const AREAS = { ...CLUSTER_AREAS, ...INTEGRATION_AREAS, ...SMALL_SERVER_AREAS };
 const { sources, importers } = moduleGraph(ROOT);
 
 const SIMULATORS = ["simulator-long", "simulator-sqlite", "shell-histories", "mutants"];

@@ -1,7 +1,12 @@
 import { existsSync } from "node:fs";
 import { CURRENT_TIER, TIERS, type Tier } from "../../tests/support/tier.ts";
 import { hasFrozenCommit } from "../frozen/frozen-release.ts";
-import { CLUSTER_AREAS, type FileAreas, INTEGRATION_AREAS } from "./file-areas.ts";
+import {
+  CLUSTER_AREAS,
+  type FileAreas,
+  INTEGRATION_AREAS,
+  SMALL_SERVER_AREAS,
+} from "./file-areas.ts";
 import {
   CORE,
   GUESTS_WITHOUT_NODES,
@@ -58,6 +63,8 @@ const VM_PROGRAMS = {
 const SERIAL = /^tests\/(faults\/seeds\.|systems\/|vm\/)/;
 const INTEGRATION = /^tests\/integrations\//;
 const CLUSTER = /^tests\/cluster\//;
+/** With these, `long-cluster` would need the whole hour of a part on a slow machine. */
+const SMALL_SERVER = /^tests\/cluster\/small-server/;
 
 export const PARTS: readonly Part[] = [
   {
@@ -123,7 +130,16 @@ export const PARTS: readonly Part[] = [
     guards: [],
     areas: CLUSTER_AREAS,
     alsoRuns: PROGRAM,
-    ...files("release", (path) => CLUSTER.test(path)),
+    ...files("release", (path) => CLUSTER.test(path) && !SMALL_SERVER.test(path)),
+  },
+  {
+    name: "small-servers",
+    tier: "release",
+    summary: "The loads that a server with 512 MiB must survive",
+    guards: [],
+    areas: SMALL_SERVER_AREAS,
+    alsoRuns: PROGRAM,
+    ...files("release", (path) => SMALL_SERVER.test(path)),
   },
   {
     name: "integrations",
