@@ -13,7 +13,7 @@ import { terminalSvg } from "./screenshots/terminal-svg.ts";
 
 const DIRECTORY = join(import.meta.dir, "screenshots");
 const TERMINAL = { columns: 116, rows: 22 };
-const VIEWPORT = { width: 1200, height: 820 };
+const VIEWPORT = { width: 1200, height: 1000 };
 const HISTORY_DAYS = 7;
 const DAY_MILLIS = 86_400_000;
 const RECORDING_BYTES_MAX = 1_000_000;
@@ -53,6 +53,7 @@ async function captureDashboard(cluster: LocalCluster, browser: Browser): Promis
   await page.getByRole("link", { name: "Schedules" }).click();
   await page.getByRole("link", { name: "sales", exact: true }).click();
   await page.locator("canvas").first().waitFor();
+  await page.getByText("Loading").waitFor({ state: "hidden" });
   await page.screenshot({ path: join(DIRECTORY, "dashboard.png") });
   await page.close();
 }
