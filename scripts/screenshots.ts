@@ -53,7 +53,7 @@ async function captureDashboard(cluster: LocalCluster, browser: Browser): Promis
   await page.getByRole("link", { name: "Schedules" }).click();
   await page.getByRole("link", { name: "sales", exact: true }).click();
   await page.locator("canvas").first().waitFor();
-  await page.getByText("Loading …").waitFor({ state: "hidden" });
+  await page.getByText(/^error: line 5312/m).waitFor();
   await page.screenshot({ path: join(DIRECTORY, "dashboard.png") });
   await page.close();
 }
