@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import type { ServerResponse } from "node:http";
+import { Readable } from "node:stream";
 import type { TaskLaunch } from "../task-driver.ts";
 import { containerName } from "./container.ts";
 import { DockerDriver } from "./docker-driver.ts";
@@ -9,6 +10,7 @@ import {
   created,
   FakeDaemon,
   HostConfig,
+  inspected,
   LAUNCH,
   spec,
   User,
@@ -25,6 +27,25 @@ afterEach(() => daemon.close());
 
 const newDriver = (): DockerDriver =>
   new DockerDriver({ hostKey: "test", directory: daemon.directory });
+
+test("another request separates attaching the input from the start", async () => {
+  daemon.answers = {
+    ...created,
+    ...inspected,
+    "/containers/one/attach": (response) => response.end(),
+    "/containers/one/start": (response) => response.writeHead(500).end("{}"),
+    [`/containers/${containerName(launch)}`]: {},
+  };
+  const gate = { mayStart: () => true, signal: new AbortController().signal };
+
+  await newDriver().start({ ...launch, stdin: Readable.from([]) }, gate);
+
+  expect(daemon.requested.filter((line) => /\/(attach|start)/.test(line))).toEqual([
+    expect.stringContaining("stdin=true"),
+    expect.stringContaining("stdout=true"),
+    expect.stringContaining("/start"),
+  ]);
+});
 
 describe("a container that exited while its daemon was down has no result", () => {
   const state = { Running: false, ExitCode: 0, OOMKilled: false };

@@ -56,9 +56,12 @@ async function startCreated(
     hasRelay: capabilities.initFile !== null,
   });
   const life = currentLife();
-  await output.attach(life, abortSignal);
+  // The input comes first. The daemon answers before it checks whether the container runs. If the
+  // start overtakes that check, the connection stays open until the exit, and `withInput` cannot
+  // tell that the input has arrived.
   const input =
     launch.stdin === null ? null : await attach(container, { stdin: true }, abortSignal);
+  await output.attach(life, abortSignal);
   if (abortSignal.aborted || !gate.mayStart()) {
     await discardQuietly(container);
     return aborted();
