@@ -29,7 +29,7 @@ printf '%s\\n' "$(($(date +%s) / 60)) \${by:-cron} $*" >>"$HOME/seen/$name"`,
   LogLevel QUIET
   ControlMaster auto
   ControlPath ~/shared-connection
-  ControlPersist 5`,
+  ControlPersist yes`,
 };
 
 const SETUP = `mkdir -p seen .ssh; mkdir -m 700 .gnupg; : >service.log; cp rotate.conf rotation; chmod 600 rotation
@@ -52,7 +52,7 @@ export const PROGRAMS = [
     "./note overlapping; sleep 70",
     "./minute >dump",
     "sleep 15; ./note ordered $(($(./minute) - $(cat dump)))",
-    "ssh -F ssh.conf desk true; until rm connected 2>/dev/null; do sleep 1; done",
+    "ssh -F ssh.conf desk true; until rm connected 2>/dev/null; do sleep 1; done; ssh -F ssh.conf -O stop desk",
     "until [ -e shared-connection ]; do sleep 1; done; ./note ssh $(ssh -F ssh.conf desk 'touch connected; sleep 15; echo whole')",
     "gpgconf --launch gpg-agent",
     "sleep 25; ./note gpg $(gpg-connect-agent --no-autostart killagent /bye 2>&1)",
