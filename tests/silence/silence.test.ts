@@ -1,64 +1,12 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import { SimRandom } from "../sim/world/sim-random.ts";
-import { runsTier } from "../support/tier.ts";
-import { liveThrough, textOf, violations } from "./properties.ts";
-import { randomScenario } from "./random-scenario.ts";
-import { type Scenario, timeText } from "./scenario.ts";
+import { expectNoFindings, findings, firstSeedsOf, TITLE } from "./histories.ts";
 import { HEALTHY, TROUBLES } from "./stories.ts";
 
-const { NL_SILENCE_FROM = "1", NL_SILENCE_HISTORIES, NL_SILENCE_LEVEL } = process.env;
-const USUAL_HISTORIES = runsTier("ci") ? 100 : 1;
-const HISTORIES = Number(NL_SILENCE_HISTORIES ?? (runsTier("release") ? 10_000 : USUAL_HISTORIES));
-const COUNT = Math.min(HISTORIES, 250);
-const FIRST_SEEDS = Array.from(
-  { length: Math.ceil(HISTORIES / COUNT) },
-  (_, i) => Number(NL_SILENCE_FROM) + i * COUNT,
-);
-const LEVEL = Number(NL_SILENCE_LEVEL ?? FEATURE_LEVEL);
 const STORIES = { ...HEALTHY, ...TROUBLES };
-/** Further failed histories are only counted. */
-const PRINTED_MAX = 3;
-
-async function findings(scenario: Scenario) {
-  const trace = await liveThrough(scenario, LEVEL);
-  const found = violations(scenario, trace);
-  if (found.length === 0) return { found, report: [] };
-  const time = (at: number) => (at === Infinity ? "never" : timeText(at));
-  const report = [
-    ...found.map(({ kind, text }) => `${kind}: ${text}`),
-    ...scenario.plans.map((plan) => JSON.stringify(plan)),
-    ...scenario.disturbances.map(
-      ({ from, until, ...one }) => `${Object.values(one)} from ${time(from)} to ${time(until)}`,
-    ),
-    ...trace.lines.map(
-      ({ schedule, at, startedAt, endedAt, exitCode = "stopped" }) =>
-        `${schedule} ${time(at)}: ${time(startedAt)} to ${time(endedAt)}, ${exitCode}`,
-    ),
-    ...trace.messages.map((message) => `${message.schedule} ${textOf(message)}`),
-  ];
-  return { found, report };
-}
 
 test.each(Object.entries(STORIES))("%s", async (name, story) => {
   expect((await findings(story(new SimRandom(1, name)))).report).toEqual([]);
 });
 
-test.each(FIRST_SEEDS)(
-  `nothing is missed and no alarm is false in ${COUNT} histories from seed %d`,
-  async (from) => {
-    const counts = { miss: 0, "false alarm": 0, "repeated run": 0 };
-    const reports: string[] = [];
-    for (let seed = from; seed < from + COUNT; seed++) {
-      const { found, report } = await findings(randomScenario(seed));
-      for (const { kind } of found) counts[kind] += 1;
-      if (found.length > 0) reports.push([`seed ${seed}`, ...report].join("\n"));
-    }
-
-    expect(counts, reports.slice(0, PRINTED_MAX).join("\n\n")).toEqual({
-      miss: 0,
-      "false alarm": 0,
-      "repeated run": 0,
-    });
-  },
-);
+test.each(firstSeedsOf(0))(TITLE, expectNoFindings);
