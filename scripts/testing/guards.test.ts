@@ -14,7 +14,13 @@ const RELEASE = PARTS.filter(({ tier }) => tier === "release").map((part): Part 
 const AREAS = { ...CLUSTER_AREAS, ...INTEGRATION_AREAS, ...SMALL_SERVER_AREAS };
 const { sources, importers } = moduleGraph(ROOT);
 
-const SIMULATORS = ["simulator-long", "simulator-sqlite", "shell-histories", "mutants"];
+const SIMULATORS = [
+  "simulator-long",
+  "simulator-sqlite",
+  "shell-histories",
+  "alert-histories",
+  "mutants",
+];
 const OF_REAL_NODES = [
   ...["fault-seeds", "fault-upgrades", "systems", "soak", "soak-small"],
   ...["vm-added-nodes", "vm-apparmor", "vm-one-machine", "vm-quotas", "vm-rolling-reboot"],
@@ -73,6 +79,7 @@ describe("a whole part is repeated by", () => {
     ]),
     ["engine/state/apply.ts", ["long"]],
     ["engine/leader/leader-duties.ts", ["long"]],
+    ["engine/schedules/leader/watch-schedules.ts", ["long", "alert-histories"]],
     ["engine/api/testing/object-rows.ts", ["long"]],
     ["tests/cluster/harness/lab.ts", ["long"]],
     ["tests/vm/docker.test.ts", ["vm-docker"]],

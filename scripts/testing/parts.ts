@@ -65,6 +65,7 @@ const INTEGRATION = /^tests\/integrations\//;
 const CLUSTER = /^tests\/cluster\//;
 /** With these, `long-cluster` would need the whole hour of a part on a slow machine. */
 const SMALL_SERVER = /^tests\/cluster\/small-server/;
+const ALERT_HISTORY = /^tests\/silence\//;
 
 export const PARTS: readonly Part[] = [
   {
@@ -121,7 +122,10 @@ export const PARTS: readonly Part[] = [
     tier: "release",
     summary: "Long forms of unit tests, models and contracts",
     guards: [...PROGRAM, "tests/", "{cmd,engine,tui}/**/testing/**"],
-    ...files("release", (path) => !CLUSTER.test(path) && !INTEGRATION.test(path)),
+    ...files(
+      "release",
+      (path) => ![CLUSTER, INTEGRATION, ALERT_HISTORY].some((one) => one.test(path)),
+    ),
   },
   {
     name: "long-cluster",
@@ -179,6 +183,13 @@ export const PARTS: readonly Part[] = [
     summary: "Thousands of histories of a schedule, compared with sh",
     guards: SIMULATED_CORE,
     ...script("shell-histories.ts 1 20000"),
+  },
+  {
+    name: "alert-histories",
+    tier: "release",
+    summary: "Thousands of histories of schedules, without a missed or false alert",
+    guards: [...SIMULATED_CORE, "engine/schedules/", "engine/leader/notify.ts", "tests/silence/"],
+    ...files("release", (path) => ALERT_HISTORY.test(path)),
   },
   {
     name: "mutants",
