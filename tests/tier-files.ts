@@ -19,6 +19,7 @@ export const DIRECTORY_TIERS: Readonly<Record<string, Tier>> = {
 export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
   default: [
     // They need one process.
+    "tests/cluster/harness/free-ports.test.ts",
     "tests/contracts/blob-store.test.ts",
     "tests/contracts/corrupted-files.test.ts",
     "tests/contracts/log-store.test.ts",

@@ -313,7 +313,7 @@ describe("nl up and nl down", () => {
   test("a node started alone does not wait for an election that cannot succeed", async () => {
     const started = await cluster.nl(["node", "start", "n1"]);
 
-    expect(started.code).toBe(5);
+    expect(started.code, started.stderr).toBe(5);
     expect(started.stderr).toContain("n1 is running, but an election requires 2 of 3 nodes");
     expect(cluster.isUp("n1")).toBe(true);
   });

@@ -2,11 +2,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { clusterFile, readClusterFile } from "../../../cmd/data-root/cluster-file.ts";
 import { agentPid, logSince, startAgent } from "../../../cmd/data-root/node-process.ts";
-import { findFreePorts } from "../../../cmd/data-root/ports.ts";
 import { connect, type GrpcClient } from "../../../engine/client/grpc-client.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { createCluster } from "../../../engine/node/create-cluster.ts";
 import { type StoredPack, storedPacks } from "../../../engine/storage/testing/stored-packs.ts";
+import { freePorts } from "./free-ports.ts";
 import type { Lab } from "./lab.ts";
 import { allProcesses, argvOf, isAlive, send } from "./processes.ts";
 import { program as currentProgram } from "./program.ts";
@@ -14,13 +14,7 @@ import { type Outcome, runNl } from "./run-nl.ts";
 import { until } from "./until.ts";
 
 const LOOPBACK = "127.0.0.1";
-const PORTS_FROM = 10_000;
-const PORTS_SPAN = 20_000;
-/** Ten each for gRPC, HTTPS and loopback HTTP, including those of nodes that join or move. */
-const PORTS_NEEDED = 30;
 const HTTP_OFFSET = 10;
-/** The maximum number of test files that run concurrently. */
-const LANES_MAX = 5;
 const REQUEST_MILLIS = 30_000;
 
 type CliOptions = {
@@ -246,13 +240,3 @@ type How = {
   readonly program: readonly string[];
   readonly host?: string | undefined;
 };
-
-async function freePorts(): Promise<number> {
-  // Ports are not reserved until the nodes run, so concurrent files use disjoint ranges.
-  const step = LANES_MAX * PORTS_NEEDED;
-  const own = (Number(process.env["BUN_TEST_WORKER_ID"] ?? 0) % LANES_MAX) * PORTS_NEEDED;
-  const from = PORTS_FROM + own + Math.floor((Math.random() * PORTS_SPAN) / step) * step;
-  const first = await findFreePorts(from, PORTS_NEEDED, step);
-  if (first === null) throw new Error("no free ports for a cluster");
-  return first;
-}
