@@ -18,7 +18,7 @@ const SIMULATORS = [
   "simulator-long",
   "simulator-sqlite",
   "shell-histories",
-  "alert-histories",
+  "schedule-histories",
   "mutants",
 ];
 const OF_REAL_NODES = [
@@ -79,7 +79,7 @@ describe("a whole part is repeated by", () => {
     ]),
     ["engine/state/apply.ts", ["long"]],
     ["engine/leader/leader-duties.ts", ["long"]],
-    ["engine/schedules/leader/watch-schedules.ts", ["long", "alert-histories"]],
+    ["engine/schedules/leader/watch-schedules.ts", ["long", "schedule-histories"]],
     ["engine/api/testing/object-rows.ts", ["long"]],
     ["tests/cluster/harness/lab.ts", ["long"]],
     ["tests/vm/docker.test.ts", ["vm-docker"]],

@@ -65,7 +65,7 @@ const INTEGRATION = /^tests\/integrations\//;
 const CLUSTER = /^tests\/cluster\//;
 /** With these, `long-cluster` would need the whole hour of a part on a slow machine. */
 const SMALL_SERVER = /^tests\/cluster\/small-server/;
-const ALERT_HISTORY = /^tests\/silence\//;
+const SCHEDULE_HISTORY = /^tests\/(lineage|silence)\//;
 
 export const PARTS: readonly Part[] = [
   {
@@ -124,7 +124,7 @@ export const PARTS: readonly Part[] = [
     guards: [...PROGRAM, "tests/", "{cmd,engine,tui}/**/testing/**"],
     ...files(
       "release",
-      (path) => ![CLUSTER, INTEGRATION, ALERT_HISTORY].some((one) => one.test(path)),
+      (path) => ![CLUSTER, INTEGRATION, SCHEDULE_HISTORY].some((one) => one.test(path)),
     ),
   },
   {
@@ -185,11 +185,14 @@ export const PARTS: readonly Part[] = [
     ...script("shell-histories.ts 1 20000"),
   },
   {
-    name: "alert-histories",
+    name: "schedule-histories",
     tier: "release",
-    summary: "Thousands of histories of schedules, without a missed or false alert",
-    guards: [...SIMULATED_CORE, "engine/schedules/", "engine/leader/notify.ts", "tests/silence/"],
-    ...files("release", (path) => ALERT_HISTORY.test(path)),
+    summary: "Thousands of histories of schedules, with their runs and alerts",
+    guards: [
+      ...SIMULATED_CORE,
+      ...["engine/schedules/", "engine/leader/notify.ts", "tests/lineage/", "tests/silence/"],
+    ],
+    ...files("release", (path) => SCHEDULE_HISTORY.test(path)),
   },
   {
     name: "mutants",
