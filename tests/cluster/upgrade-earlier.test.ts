@@ -9,6 +9,7 @@ import { OldCluster } from "./harness/releases/old-cluster.ts";
 import { createHistory, readStored } from "./harness/releases/old-history.ts";
 import { OldPersonalWorker } from "./harness/releases/old-personal-worker.ts";
 import { output } from "./harness/releases/old-pipelines.ts";
+import { upgradeUnderLoad } from "./harness/releases/rolling-upgrade.ts";
 import { openAfterCrash } from "./harness/releases/stopped-upgrade.ts";
 import { until } from "./harness/until.ts";
 
@@ -25,6 +26,15 @@ describe.each([...RELEASES])("a cluster at feature level $featureLevel", (releas
     UPGRADE_MILLIS,
   );
 });
+
+test(
+  "a cluster of 1.6.0 upgrades node by node under load",
+  async () => {
+    await using cluster = await OldCluster.start(RELEASE_1_6);
+    await upgradeUnderLoad(cluster);
+  },
+  UPGRADE_MILLIS,
+);
 
 describe.each([RELEASES[0], RELEASE_1_5])("a stopped cluster at level $featureLevel", (release) => {
   test("opens with a server that is gone for good, which can then leave", async () => {

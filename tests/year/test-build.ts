@@ -73,16 +73,6 @@ const EDITS: readonly Edit[] = [
   constant("storage/job-data/blob-bundles.ts", "BUNDLE_BYTES_MAX", 128 * KIB),
 ];
 
-/** By the feature level of a release: where it has the edited files that have moved since. */
-const FORMER_PATHS: Readonly<Record<number, Readonly<Record<string, string>>>> = {
-  14: {
-    "engine/schedules/leader/fire-schedules.ts": "engine/leader/schedules/fire-schedules.ts",
-    "engine/schedules/leader/maintain-run-records.ts":
-      "engine/leader/schedules/maintain-run-records.ts",
-    "engine/schedules/leader/watch-schedules.ts": "engine/leader/watch-schedules.ts",
-  },
-};
-
 /** The reserve for a full disk is small compared with a store. */
 const SMALL_RESERVE: readonly Edit[] = [
   constant("storage/disk/assess-disk.ts", "BALLAST_BYTES", BALLAST_BYTES),
@@ -118,10 +108,7 @@ export async function buildWithClock(
     [path, /Date\.now\(\)/g, "shiftedNow()"],
     [path, /^/, imported],
   ]);
-  const moved = FORMER_PATHS[release?.featureLevel ?? 0] ?? {};
-  for (const [path, pattern, replacement] of [...shifts, ...EDITS, ...edits]) {
-    applyEdit(directory, [moved[path] ?? path, pattern, replacement]);
-  }
+  for (const edit of [...shifts, ...EDITS, ...edits]) applyEdit(directory, edit);
   await compileSource(directory, binary);
   rmSync(directory, { recursive: true });
 }

@@ -87,6 +87,12 @@ export const RELEASES = [
     hostProtocol: 13,
     driverFlags: ["--allow", "plain"],
   },
+  {
+    commit: "5a293b77889b98bd4ee18fc87cdd7e7a397772c9",
+    featureLevel: 15,
+    hostProtocol: 14,
+    driverFlags: ["--allow", "plain"],
+  },
 ] as const satisfies readonly Release[];
 
 export const RELEASE_1_1: Release = RELEASES[4];

@@ -6,6 +6,7 @@ import { OldAccess } from "./old-access.ts";
 import { ARTIFACT, type OldCluster, WITH_ARTIFACT } from "./old-cluster.ts";
 import { OldDeadline } from "./old-deadline.ts";
 import { OldDeferredTime } from "./old-deferred-time.ts";
+import { OldDefiningFile } from "./old-defining-file.ts";
 import { OldEditedUpload } from "./old-edited-upload.ts";
 import { OldHeldCursor } from "./old-held-cursor.ts";
 import { OldLargeArtifact } from "./old-large-artifact.ts";
@@ -58,9 +59,10 @@ const OLD_WORK: readonly OldWorkRow[] = [
   { level: 11, create: OldEditedUpload.create },
   { level: 11, create: OldPersonalWorker.create },
   { level: 11, create: OldStandby.create },
-  { level: 12, create: OldResumedStep.create },
+  { level: 12, belowLevel: 15, create: OldResumedStep.create },
   { level: 12, create: OldDeferredTime.create },
   { level: 14, create: OldTimedPause.create },
+  { level: 15, create: OldDefiningFile.create },
 ];
 
 /** Gives the old cluster a history that is also in its snapshots. It leaves n3 drained. */

@@ -87,7 +87,7 @@ export class OldPipelines {
   }
 
   async #create(): Promise<void> {
-    const { old, lab } = this.#cluster;
+    const { old, lab, release } = this.#cluster;
     mkdirSync(this.#directory);
     const { defaults, repaired, gated } = flows(this.#directory);
     const save = (name: string, document: object): string => {
@@ -109,7 +109,17 @@ export class OldPipelines {
     ]);
     this.#open("part");
     await old.nl(["flow", "rerun", "--failed", "--wait", "repaired"]);
-    await output(old, ["rerun", "--flow", "repaired", "--name", "part", "--wait", "--yes"]);
+    const rerun = await old.nl([
+      "rerun",
+      "--flow",
+      "repaired",
+      "--name",
+      "part",
+      "--wait",
+      "--yes",
+    ]);
+    // Since 2.0.0, the exit code says that the rest of the flow has not completed.
+    expect(rerun.code, rerun.stderr).toBe(release.featureLevel < 15 ? 0 : 1);
 
     await output(old, ["flow", "run", save("b.json", { name: "gated", defaults, jobs: gated })]);
     await output(old, ["wait", "--flow", "gated", "--name", "plan"]);
