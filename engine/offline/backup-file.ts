@@ -37,12 +37,22 @@ export async function createEncrypter(key: BackupKey): Promise<Result<Encrypter,
   try {
     if (key.kind === "passphrase") encrypter.setPassphrase(key.passphrase);
     else for (const recipient of key.keys) encrypter.addRecipient(recipient);
-    return ok(encrypter);
   } catch {
     // The value is not repeated: it may be a private key that was given by mistake.
     const hint = "a public key starts with age1; age-keygen -y FILE prints it";
     return failWith("invalid_argument", "a recipient is not an age public key", hint);
   }
+  if (key.kind === "passphrase") return ok(encrypter);
+  // The library compares the recipients only when it encrypts.
+  return encrypter.encrypt("").then(
+    () => ok(encrypter),
+    () =>
+      failWith(
+        "invalid_argument",
+        "age cannot encrypt to these recipients",
+        "give valid keys of one kind: either all start with age1pq1 (post-quantum), or none does",
+      ),
+  );
 }
 
 /**

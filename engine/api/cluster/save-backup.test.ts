@@ -1,7 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import {
+  generateHybridIdentity,
+  generateIdentity,
+  generateX25519Identity,
+  identityToRecipient,
+} from "age-encryption";
 import { connect, type GrpcClient } from "../../client/grpc-client.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import { settingContents } from "../../model/node/shared-settings.ts";
@@ -145,6 +150,18 @@ describe("a complete backup", () => {
     expect(wrong).toMatchObject({ error: { message: expect.stringContaining("wrong identity") } });
     expect(mistaken.ok).toBe(false);
     expect(JSON.stringify(mistaken)).not.toContain("AGE-SECRET-KEY");
+  });
+
+  test("takes several recipients of one kind, but not post-quantum and classic ones together", async () => {
+    const classic = await identityToRecipient(await generateX25519Identity());
+    const postQuantum = await identityToRecipient(await generateHybridIdentity());
+    const encryptTo = (...keys: string[]) => createEncrypter({ kind: "keys", keys });
+
+    const mixed = await encryptTo(classic, postQuantum);
+
+    expect(mixed).toMatchObject({ error: { hint: expect.stringContaining("age1pq1") } });
+    expect((await encryptTo(classic, classic)).ok).toBe(true);
+    expect((await encryptTo(postQuantum, postQuantum)).ok).toBe(true);
   });
 
   test("ignores invalid settings from a node", () => {
