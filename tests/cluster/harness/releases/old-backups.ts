@@ -12,6 +12,7 @@ import { output } from "./old-pipelines.ts";
 const SECRETS_LEVEL = 3;
 const SCHEDULES_LEVEL = 6;
 const COMPLETE_BACKUPS_LEVEL = 6;
+const NO_SECRETS_LEVEL = 15;
 
 /** Saves each kind of backup that the release has. Returns the check that this version restores them. */
 export async function saveBackups(
@@ -22,7 +23,7 @@ export async function saveBackups(
   const level = release.featureLevel;
   const caKey = level >= SECRETS_LEVEL ? ["--ca-key", join(old.root, "n1/certs/ca-key.pem")] : [];
   const backups = [
-    { name: "snapshot", save: [], restore: caKey },
+    { name: "snapshot", save: level >= NO_SECRETS_LEVEL ? ["--no-secrets"] : [], restore: caKey },
     ...(level >= COMPLETE_BACKUPS_LEVEL
       ? [{ name: "complete", ...(await keyFlags(cluster)) }]
       : []),
