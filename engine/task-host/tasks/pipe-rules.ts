@@ -44,18 +44,21 @@ const STOPPED =
   "a part of the pipe before && failed; to ignore its exit code, write { COMMAND || true; } | ...";
 
 /**
+ * - `nl_wait` makes the subshell around the parts wait for them after SIGTERM, and keeps `$?`.
+ *   Otherwise, the script's own trap could clean up while they still save their work.
  * - `nl_part NUMBER PATTERN FD` reports the exit code of its subshell, as 0 if it matches, and keeps
  *   `$?`. It sets a trap, because `||` would turn off `-e` in the functions that the part calls.
  * - `nl_end` is that trap. It is also called after the part, because BusyBox runs no EXIT trap in a
  *   subshell of the script's own EXIT trap.
  * - `nl_pipe COUNT LAST` reads those reports, and returns the code of the last part that has failed.
  *   Under `-e`, that is `STOP_CODE` for a part before LAST. Only a killed part reports nothing.
- *   It outlasts SIGTERM, so that the script still waits for the parts.
+ *   It outlasts SIGTERM, so that the pipe succeeds if its parts handle that signal.
  * - `nl_stop LINE` ends the script after `STOP_CODE`, and otherwise keeps `$?`.
  * - `nl_grep` is a function, so that a failed redirection, which also gives 1, stays a failure.
  *   The space in its alias makes the shell expand an alias for the next word.
  */
 const FUNCTIONS = [
+  'nl_wait() { set -- "$?"; trap exit TERM; return "$1"; };',
   'nl_part() { set -- "$?" "$@"; trap : TERM;',
   `trap "{ nl_end $2 '$3' $4; } 2>/dev/null" EXIT; return "$1"; };`,
   "nl_end() { nl_code=$?; trap - EXIT; case $nl_code in $2) nl_code=0;; esac;",
@@ -70,8 +73,8 @@ const FUNCTIONS = [
   'nl_grep() { "$@" || { set -- "$?"; [ "$1" = 1 ] || return "$1"; }; };',
   'alias nl_grep="nl_grep " 2>/dev/null || :; ',
 ].join(" ");
-/** A part's trap would end the script's own `trap "" TERM`. */
-const FUNCTIONS_IF_IGNORED = FUNCTIONS.replace("trap : TERM; ", "");
+/** These traps would end the script's own `trap "" TERM`. */
+const FUNCTIONS_IF_IGNORED = FUNCTIONS.replaceAll(/trap (?::|exit) TERM; /g, "");
 
 /** dash has no others. Those that a sourced file is least likely to use come first. */
 const DESCRIPTORS = ["7", "8", "6", "5", "4", "9", "3"];
@@ -186,7 +189,9 @@ function passingFunctions({ node, positionOf }: Located): readonly Insertion[] {
   if (node.type !== "Command" || !/^(?:export|declare|typeset)$/.test(nameOf(node))) return [];
   const [option, last] = [node.args[0], node.args.slice(1).at(-1)];
   if (last === undefined || !/^-x?fx?$/.test(option?.text ?? "")) return [];
-  return [{ position: positionOf(last.end), text: " nl_part nl_end nl_pipe nl_stop nl_grep" }];
+  return [
+    { position: positionOf(last.end), text: " nl_wait nl_part nl_end nl_pipe nl_stop nl_grep" },
+  ];
 }
 
 /** A pipe must copy the output's descriptor. Writes to a read-only one fail as to a closed one. */
@@ -379,18 +384,22 @@ function insertionsFor(
   return commands.flatMap((part, index) => {
     const allowed = part === last ? "0" : allowedBefore;
     const words = `${index + 1} ${allowed} ${codes}`;
-    const report = `{ nl_part ${words}; } 2>/dev/null && { :; } 2>/dev/null`;
     // The inner subshell is what SIGPIPE kills if the part is a builtin.
-    const opening = ` ( ${report}; ( `;
+    const opening = ` ( ${setUp(`nl_part ${words}`)}; ( `;
     const closing = ` ) ${codes}>&-; { nl_end ${words}; } 2>/dev/null ) `;
     const call = part !== last && isGrep(part) && part.name ? [at(part.name.pos, "nl_grep ")] : [];
     return [
-      index === 0 ? at((time ?? part).pos, ` { { (${opening}`) : at(part.pos, opening),
+      index === 0
+        ? at((time ?? part).pos, ` { { ( ${setUp("nl_wait")};${opening}`)
+        : at(part.pos, opening),
       ...call,
       at(part.end, part === last ? closing + verdict : closing),
     ];
   });
 }
+
+/** Calls a function that returns the previous `$?`. `-e` ignores that code, and `-x` prints nothing. */
+const setUp = (call: string): string => `{ ${call}; } 2>/dev/null && { :; } 2>/dev/null`;
 
 /**
  * `-e` ignores a false test in `TEST && COMMAND`, but a loop or group that ends with one exits with

@@ -196,6 +196,13 @@ function succeeds(before: readonly Part[], last: string, isTested: boolean): boo
   return lastSucceeds && !before.some(({ fails }) => fails === true || (fails && !isTested));
 }
 
+/** With it, a part waits until the subshell that reads the exit codes has reached a given point. */
+const WITH_FIFO = "rm -f fifo; mkfifo fifo";
+
+/** It sends SIGTERM to the whole job after `wait`, and is slow to handle that signal itself. */
+const savingPart = (wait: string): string =>
+  `sh -c 'trap "sleep 0.1; echo saved >&3" TERM; ${wait}; kill 0'`;
+
 for (const shell of ["dash", "bash", "busybox"]) {
   describe.skipIf(Bun.which(shell) === null)(`where sh is ${shell}`, () => {
     const env = { PATH: `${withSh(shell)}:${SYSTEM}` };
@@ -310,10 +317,25 @@ for (const shell of ["dash", "bash", "busybox"]) {
       "(trap '' TERM; :)",
       "stop() { trap '' TERM; kill 0; }; trap stop INT; :",
     ])("the script's trap for SIGTERM waits for the parts of a pipe after %j", async (start) => {
-      const part = `sh -c 'trap "sleep 0.1; echo saved >&3" TERM; kill 0'`;
-      const script = `exec 3>&1; trap 'echo cleaned; exit' TERM; ${start} | ${part}`;
+      // Also without the rules, bash runs a trap at once while it is still starting a pipe.
+      const part = savingPart('until grep -q ") S " /proc/$SCRIPT/stat; do :; done');
+      const script = `exec 3>&1; trap 'echo cleaned; exit' TERM; ${start} | SCRIPT=$$ ${part}`;
 
       expect((await run(script, env)).stdout).toBe("saved\ncleaned\n");
+    });
+
+    test("that trap also waits if SIGTERM comes before the exit codes are read", async () => {
+      const script = `${WITH_FIFO}; alias nl_pipe=': >fifo; sleep 9; :'
+exec 3>&1; trap 'echo cleaned $?; exit' TERM; : | ${savingPart("cat fifo")}`;
+
+      expect((await run(script, env)).stdout).toBe("saved\ncleaned 143\n");
+    });
+
+    test("a pipe succeeds if its parts handle SIGTERM", async () => {
+      const script = `${WITH_FIFO}; read() { unset -f read; : >fifo; read "$@"; }
+exec 3>&1; trap : TERM; sh -c 'trap "" TERM; echo' | ${savingPart("read line; cat fifo")}; echo next`;
+
+      expect(await run(script, env)).toEqual({ exitCode: 0, stdout: "saved\nnext\n" });
     });
 
     test.each([
