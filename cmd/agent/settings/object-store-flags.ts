@@ -22,6 +22,7 @@ export const STORE_ACCESS_ARGS = settingArgs([
 const BACKUP_DEFAULTS = { everyMillis: 3_600_000, keep: 24 };
 const EVERY_MILLIS_MIN = 1_000;
 const KEEP_MAX = 10_000;
+const POST_QUANTUM_KEY = /^age1(?:tag)?pq1/;
 
 /** No error repeats a URL or a key, because it may contain a secret. */
 export function objectStoreFlags(given: SettingValues): NodeConfig["objectStore"] {
@@ -65,6 +66,11 @@ function readBackupSettings(given: SettingValues): BackupSettings {
   if (!recipients.every((key) => /^age1[0-9a-z]{58,}$/.test(key))) {
     const hint = "it starts with age1; keep the private key off the nodes";
     throw new UsageError("--backup-recipient must be an age public key", hint);
+  }
+  // age would reject them only when the first backup is due.
+  if (new Set(recipients.map((key) => POST_QUANTUM_KEY.test(key))).size > 1) {
+    const message = "--backup-recipient cannot have both post-quantum and classic keys";
+    throw new UsageError(message, "keep one kind; post-quantum keys start with age1pq1");
   }
   const every = given["backup-every"];
   const everyMillis =

@@ -29,6 +29,7 @@ const MAIL = "notify-smtp: smtp://relay\nnotify-from: nl@example.com\nnotify-dom
 const ISSUER = "oidc-issuer: https://id.example.com\noidc-audience: nl\n";
 const STORE = "store: s3://bucket/nl\n";
 const AGE_KEY = `age1${"q".repeat(58)}`;
+const POST_QUANTUM_KEY = `age1pq1${"q".repeat(60)}`;
 const issuers = (...entries: readonly object[]): string =>
   `oidc-issuers: ${JSON.stringify(entries)}`;
 const issuer = (host: string, more: object = {}) => ({
@@ -72,6 +73,10 @@ test.each<[string, object]>([
   [
     `${STORE}backup-recipient: [${AGE_KEY}, ${AGE_KEY}x]`,
     { objectStore: { backups: { recipients: [AGE_KEY, `${AGE_KEY}x`] } } },
+  ],
+  [
+    `${STORE}backup-recipient: [${POST_QUANTUM_KEY}]`,
+    { objectStore: { backups: { recipients: [POST_QUANTUM_KEY] } } },
   ],
   [`${ISSUER}oidc-web-client: c.json`, { issuers: [{ webClientFile: resolve("c.json") }] }],
   [ISSUER.replace("https://id.example.com", "http://127.0.0.1"), { issuers: [{ prefix: "" }] }],
@@ -158,6 +163,7 @@ test.each<[string, string]>([
   [`${STORE}store-endpoint: http://s3:99999`, "must be an http or https URL"],
   [`${STORE}store-region: EU West`, "must be the name of a region"],
   [`${STORE}backup-recipient: [${AGE_KEY}, age1short]`, "must be an age public key"],
+  [`${STORE}backup-recipient: [${AGE_KEY}, ${POST_QUANTUM_KEY}]`, "post-quantum and classic"],
   [ISSUER.replace("https:", "ftp:"), "must be a URL"],
   [ISSUER.replace(".com", ".com/?a"), "must be a URL"],
   [ISSUER.replace(".com", ".com/#a"), "must be a URL"],
