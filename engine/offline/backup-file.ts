@@ -49,8 +49,8 @@ export async function createEncrypter(key: BackupKey): Promise<Result<Encrypter,
     () =>
       failWith(
         "invalid_argument",
-        "age cannot encrypt to these recipients",
-        "give valid keys of one kind: either all start with age1pq1 (post-quantum), or none does",
+        "the recipients have both post-quantum and classic keys, or a damaged key",
+        "give valid keys of one kind; post-quantum keys start with age1pq1",
       ),
   );
 }
