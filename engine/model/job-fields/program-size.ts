@@ -1,7 +1,7 @@
 import type { JobSpec } from "../job-spec.ts";
 
 /** Linux's `MAX_ARG_STRLEN`, which includes the final NUL. */
-const ARGUMENT_BYTES_MAX = 128 * 1024;
+export const ARGUMENT_BYTES_MAX = 128 * 1024;
 /** Linux's `ARG_MAX` with the usual stack of 8 MiB. It covers arguments and variables together. */
 const PROGRAM_BYTES_MAX = 2 * 1024 * 1024;
 /** The kernel counts a NUL and a pointer for each string. */

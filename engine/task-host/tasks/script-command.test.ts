@@ -311,6 +311,15 @@ for (const shell of ["dash", "bash", "busybox"]) {
       expect(ran).toEqual({ exitCode: plain.exitCode, stdout: plain.stdout.toString() });
     });
 
+    test("a script runs although the rules make it too long for one argument", async () => {
+      const unused = "if false; then echo '😀' | cat; fi\n".repeat(1_000);
+      const end = "yes | head -1; echo $0 $# | cat; (exit 3) | cat; echo unreached";
+
+      const ran = await run(`cat <<END | wc -c\n${"😀".repeat(20_000)}\nEND\n${unused}${end}`, env);
+
+      expect(ran).toEqual({ exitCode: 3, stdout: "80001\ny\nsh 0\n" });
+    });
+
     test.each([
       ":",
       "trap '' HUP; :",

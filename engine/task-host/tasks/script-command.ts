@@ -1,4 +1,5 @@
 import { shellQuote } from "../../lib/text/shell-word.ts";
+import { ARGUMENT_BYTES_MAX } from "../../model/job-fields/program-size.ts";
 import { scriptOf } from "../../model/jobs/default-name.ts";
 import {
   type Interpreter,
@@ -19,6 +20,9 @@ const BASH_AS_SH = "bash --norc -p +B -O xpg_echo -O inherit_errexit -O expand_a
 const NO_PIPEFAIL =
   "nl: the script needs the option pipefail, but sh lacks it and bash is not installed: " +
   "install bash, or start the script with #!/bin/sh to check only the last part of each pipe";
+
+/** It fits in one argument, even if each character has four bytes. */
+const PIECE = /.{1,32000}/gsu;
 
 /** Beyond this, all parsed scripts are forgotten. */
 const PIPED_SCRIPTS_MAX = 16;
@@ -46,7 +50,15 @@ export async function withInterpreter(
   if (piped === null) return launch;
   if (piped.pipefail !== "unused")
     return running(runWithPipefail(piped.pipefail === "on"), piped.text);
-  return { ...launch, spec: { ...launch.spec, command: ["sh", "-ec", piped.text] } };
+  return { ...launch, spec: { ...launch.spec, command: commandFor(piped.text) } };
+}
+
+/** The rules lengthen each pipe, so a few hundred pipes no longer fit in one argument. */
+function commandFor(text: string): readonly string[] {
+  if (Buffer.byteLength(text) < ARGUMENT_BYTES_MAX) return ["sh", "-ec", text];
+  const pieces = text.match(PIECE) ?? [];
+  const joined = pieces.map((_, index) => `\${${index + 1}}`).join("");
+  return ["sh", "-ec", `eval "set --; ${joined}"`, "sh", ...pieces];
 }
 
 /** The elements of an array have one script, and parsing it costs as much as running one. */
