@@ -66,8 +66,8 @@ const ALL: NodeFlags = {
 };
 
 async function newRecipient(): Promise<string> {
-  const { generateIdentity, identityToRecipient } = await import("age-encryption");
-  return identityToRecipient(await generateIdentity());
+  const { generateX25519Identity, identityToRecipient } = await import("age-encryption");
+  return identityToRecipient(await generateX25519Identity());
 }
 
 async function running(typed: NodeFlags, env: World["env"] = {}) {
