@@ -22,7 +22,7 @@ const NO_PIPEFAIL =
   "install bash, or start the script with #!/bin/sh to check only the last part of each pipe";
 
 /** It fits in one argument, even if each character has four bytes. */
-const PIECE = /.{1,32000}/gsu;
+const CHUNK = /.{1,32000}/gsu;
 
 /** Beyond this, all parsed scripts are forgotten. */
 const PIPED_SCRIPTS_MAX = 16;
@@ -56,9 +56,9 @@ export async function withInterpreter(
 /** The rules lengthen each pipe, so a few hundred pipes no longer fit in one argument. */
 function commandFor(text: string): readonly string[] {
   if (Buffer.byteLength(text) < ARGUMENT_BYTES_MAX) return ["sh", "-ec", text];
-  const pieces = text.match(PIECE) ?? [];
-  const joined = pieces.map((_, index) => `\${${index + 1}}`).join("");
-  return ["sh", "-ec", `eval "set --; ${joined}"`, "sh", ...pieces];
+  const chunks = text.match(CHUNK) ?? [];
+  const joined = chunks.map((_, index) => `\${${index + 1}}`).join("");
+  return ["sh", "-ec", `eval "set --; ${joined}"`, "sh", ...chunks];
 }
 
 /** The elements of an array have one script, and parsing it costs as much as running one. */
